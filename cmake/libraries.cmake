@@ -15,6 +15,7 @@ find_package(SQLite3 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(ZLIB REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
 find_package(doctest REQUIRED)
 
 # Debian has no static libraries of these two: their headers hold all of them.

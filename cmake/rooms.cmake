@@ -9,7 +9,7 @@ set(graftd_joined net/http net/grpc net/peers net/events viz/server cmd/cli cmd/
                   cmd/migrate cmd/client)
 
 set(outside_store SQLite::SQLite3 Threads::Threads)
-set(outside_net graftd_asio Boost::json ZLIB::ZLIB)
+set(outside_net graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
 set(outside_viz graftd_asio Boost::json ZLIB::ZLIB)
 set(outside_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
 set(outside_graftd_net_grpc ${NGHTTP2_LIBRARY})

@@ -1,8 +1,11 @@
 #pragma once
 
+#include "net/certified.hpp"
+
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +28,7 @@ struct HttpRequest {
   std::string body;
   std::string remote;  // "ip:port" of the client, for events and diagnostics
   std::chrono::steady_clock::time_point began{};  // when its first byte was there
+  std::shared_ptr<const Certified> certified{};   // null: the client showed no certificate
 
   // The first of that name, which must be given in lower case; null when there is none.
   const std::string* header(std::string_view name) const;

@@ -93,6 +93,8 @@ struct HttpServerOptions {
 
   // Asked before a handler and before an upgrade: 403 or 421.
   GuardOptions guard;
+  // Asked next, before the body is read: a refusal, or nothing. Empty: everybody is let in.
+  std::function<std::optional<HttpResponse>(const HttpRequest& head)> admit;
 
   WebSocketOptions websocket;
 };

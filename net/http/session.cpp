@@ -149,6 +149,11 @@ void HttpSession::on_head(HttpHead&& head) {
   if (is_busy()) {
     return refuse_busy();
   }
+  if (state_->options.admit) {
+    if (std::optional<HttpResponse> refusal = state_->options.admit(head_.request)) {
+      return refuse(*std::move(refusal));
+    }
+  }
   holds_request_ = true;
   ++state_->load->in_flight_requests;
   if (state_->websockets.contains(head_.request.path)) {

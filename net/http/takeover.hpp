@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/certified.hpp"
 #include "net/http/socket.hpp"
 
 #include <functional>
@@ -14,6 +15,7 @@ struct HttpTakeover {
   std::string received;         // has been read already, from its first byte on
   std::string remote;           // "ip:port"
   std::shared_ptr<void> place;  // among the connections of the server, for as long as it is held
+  std::shared_ptr<const Certified> certified{};  // null: the client showed no certificate
 };
 
 // Whoever has it, as the server sees it. It lives for as long as it has something to do.
