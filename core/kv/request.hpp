@@ -276,6 +276,9 @@ enum class ErrorCode : std::uint8_t {
   not_yet,         // that revision is yet to come
   key_missing,     // that was to be changed
   key_repeated,    // written twice by one transaction
+  // Said before a replica is asked (net/access), so never between members.
+  unauthenticated,  // it is not known who asks
+  forbidden,        // it is, and they may not
 };
 
 // Surely not applied, and never will be. Of a write with a session key: this attempt; whether an

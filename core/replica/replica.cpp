@@ -50,6 +50,8 @@ Configuration Replica::contacts() const { return state_->raft.contacts(); }
 
 StatusReport Replica::status(Instant now) const { return state_->status_report(now); }
 
+const Versioned* Replica::find(std::string_view key) const { return state_->values.find(key); }
+
 std::optional<Position> Replica::entry_at(Index index) const {
   return state_->raft.log().position_at(index);
 }

@@ -257,6 +257,10 @@ ErrorShape shape_of(ErrorCode code) {
       return {400, "bad_request", false};
     case ErrorCode::key_missing:
       return {404, "not_found", false};
+    case ErrorCode::unauthenticated:
+      return {401, "unauthenticated", false};
+    case ErrorCode::forbidden:
+      return {403, "forbidden", false};
   }
   return {500, "internal", false};
 }

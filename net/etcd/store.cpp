@@ -94,6 +94,10 @@ GrpcStatus status_of(const Refused& refused) {
       return etcd_error(GrpcCode::invalid_argument, "key not found");
     case ErrorCode::key_repeated:
       return etcd_error(GrpcCode::invalid_argument, "duplicate key given in txn request");
+    case ErrorCode::unauthenticated:
+      return etcd_error(GrpcCode::unauthenticated, "invalid auth token");
+    case ErrorCode::forbidden:
+      return etcd_error(GrpcCode::permission_denied, "permission denied");
     case ErrorCode::conflict:
       return {GrpcCode::failed_precondition, "graftd: " + refused.message};
     case ErrorCode::bad_request:
