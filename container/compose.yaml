@@ -3,11 +3,15 @@
 #   docker compose -f container/compose.yaml exec client graftd client put user kj
 #   docker compose -f container/compose.yaml --profile logstash up -d    log-pilot and Logstash too
 #   docker compose -f container/compose.yaml down -v
+# Nothing here is encrypted or asks for a password: everybody in the network mynet is trusted, and the
+# page is published to this machine alone.
 name: graftd
 
 x-node: &node
   image: raft-demo
   networks: [mynet]
+  environment:
+    GRAFTD_INSECURE: 'true'
   cap_add: [NET_ADMIN]
   labels:
     aliyun.logs.catalina: stdout
@@ -40,8 +44,8 @@ services:
     container_name: vizor
     hostname: vizor
     networks: [mynet]
-    command: [-docker, '-beats=0.0.0.0:5044']
-    ports: ['8090:8090']
+    command: [-insecure, -docker, '-beats=0.0.0.0:5044']
+    ports: ['127.0.0.1:8090:8090']
     volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']
     restart: on-failure
 

@@ -15,6 +15,36 @@ esac
 # GRAFTD_EVENTS keeps them off it.
 [ "$subcommand" != node ] || export GRAFTD_EVENTS="${GRAFTD_EVENTS--}"
 
+# Whether a flag, a variable or the file of -config says -certs or -insecure.
+says_whom_it_trusts() {
+  [ -z "${GRAFTD_CERTS:-}${GRAFTD_INSECURE+set}" ] || return 0
+  file=${GRAFTD_CONFIG:-} before=
+  for word; do
+    case $word in
+      -certs* | --certs* | -insecure* | --insecure*) return 0 ;;
+      -config=* | --config=*) file=${word#*=} ;;
+    esac
+    case $before in -config | --config) file=$word ;; esac
+    before=$word
+  done
+  [ -n "$file" ] || return 1
+  [ ! -f "$file" ] || grep -Eq '^[[:space:]-]*(certs|insecure)[[:space:]]*=' "$file"
+}
+
+# Nobody reaches the loopback of a container. Not for shells and scripts: beside a -certs in them,
+# -insecure would let in who has no certificate.
+case "$subcommand ${1:-}" in
+  'node -'* | 'node ' | 'vizor -'* | 'vizor ' | 'vizor replay' | *' /raftnode') serves=true ;;
+  *' graftd') case ${2:-} in node | vizor) serves=true ;; *) serves=false ;; esac ;;
+  'node /'*) if [ -f "$1" ]; then serves=false; else serves=true; fi ;;
+  *) serves=false ;;
+esac
+if $serves && ! says_whom_it_trusts "$@"; then
+  export GRAFTD_INSECURE=true
+  echo "graftd: without -certs this image says -insecure: it trusts everybody in the container's" \
+    "network, and whoever reaches a port that is published" >&2
+fi
+
 case "${1:-}" in
   bash | sh | curl | ping | tc | ip | nft | graftd) exec "$@" ;;
   /*) [ ! -f "$1" ] || [ ! -x "$1" ] || exec "$@" ;;

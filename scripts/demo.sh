@@ -187,6 +187,7 @@ say "The page: $page"
 $stop_at_end && exit 0
 
 say "The nodes: ${endpoints//,/, }; data and logs in $data"
+say 'They ask for no password, and listen on loopback: open to this machine, and to no other.'
 say "Try: $graftd client -endpoints $endpoints put hello world"
 say "     kill -9 ${pids[1]}    (node0; the page shows the election)"
 say 'Ctrl-C stops everything.'

@@ -49,7 +49,8 @@ $logstash && follow=()
 # In the engine's own view the socket is where it usually is, whatever name it has here.
 mount=(-v /var/run/docker.sock:/var/run/docker.sock:ro)
 $logstash && mount=()
-start vizor -p "$port:8090" "${mount[@]}" vizor "${follow[@]}" -beats=0.0.0.0:5044
+start vizor -p "127.0.0.1:$port:8090" "${mount[@]}" vizor -insecure "${follow[@]}" \
+  -beats=0.0.0.0:5044
 
 if $logstash; then
   for image in logstash-http "$log_pilot_image"; do
@@ -68,11 +69,12 @@ if $nodes; then
   for n in 0 1 2; do
     join=()
     [ "$n" = 0 ] || join=(-join node0:11000)
-    start "node$n" --cap-add=NET_ADMIN -P --label aliyun.logs.catalina=stdout raft-demo \
-      -id "node$n" "${join[@]}" "/data/node$n" &
+    start "node$n" --cap-add=NET_ADMIN -p 127.0.0.1::11000 --label aliyun.logs.catalina=stdout \
+      raft-demo -insecure -id "node$n" "${join[@]}" "/data/node$n" &
     starting+=($!)
   done
   # All at once; who comes first is asked again and again by those that join.
   for one in "${starting[@]}"; do wait "$one"; done
 fi
+echo "Open (-insecure) to this machine and to every container in the network $network."
 echo "The page: http://localhost:$port"

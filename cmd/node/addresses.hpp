@@ -1,5 +1,6 @@
 #pragma once
 
+#include "cmd/node/options.hpp"
 #include "core/configuration.hpp"
 #include "core/host_port.hpp"
 
@@ -7,6 +8,17 @@
 #include <vector>
 
 namespace graftd {
+
+constexpr std::uint16_t http_port_default = 11000;
+constexpr std::uint16_t raft_port_default = 12000;
+
+// Where a node listens and what it tells others, from -haddr and -raddr (null: not given) and from
+// whom it joins. Throws BadUsage.
+void set_addresses(const std::string* http, const std::string* raft, NodeOptions& options);
+
+// Why a member that was reached over a network does not go on at loopback, where its cluster would
+// lose it; empty when it may.
+std::string out_of_reach_sentence(const Configuration& members, const NodeOptions& options);
 
 // Sentences about members that were reached elsewhere and yet tell an address of this machine, such
 // as Vagrant's 10.0.2.15, which every machine has: this server cannot answer them. `through` is the

@@ -16,16 +16,16 @@ constexpr std::array<NodeFlag, 20> flags = {{
     {"id", "NAME", "name of this node, unique in its cluster; it is kept in the data directory"},
     {"haddr",
      "HOST:PORT",
-     "where HTTP is served, without a password to whoever reaches it (default 0.0.0.0:11000; "
-     "[::]:11000 with IPv6 only)"},
+     "where HTTP is served (default 127.0.0.1:11000; with -certs or -insecure that port of all "
+     "addresses)"},
     {"http-threads",
      "N",
      "threads that serve HTTP beside the replica's, 0 to 64 (default: a quarter of the cores, at "
      "most 4)"},
     {"raddr",
      "HOST:PORT",
-     "where peers reach this node (default: port 12000 at the IPv4 address that leads to -join, or "
-     "at the first)"},
+     "where peers reach this node (default 127.0.0.1:12000; with -certs or -insecure that port at "
+     "the IPv4 address that leads to -join, or at the first)"},
     {"join",
      "HOST:PORT,...",
      "HTTP addresses of members: join their cluster; without it a new one is founded"},
@@ -67,7 +67,7 @@ constexpr std::array<NodeFlag, 20> flags = {{
 
 constexpr const char* examples =
     "graftd node -id node0 ~/node0\n"
-    "graftd node -id node1 -join node0:11000 ~/node1\n"
+    "graftd node -id node1 -insecure -join node0:11000 ~/node1\n"
     "graftd node -id node2 -haddr 127.0.0.1:11002 -raddr 127.0.0.1:12002 \\\n"
     "    -join 127.0.0.1:11000 /tmp/node2";
 

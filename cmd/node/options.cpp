@@ -3,6 +3,7 @@
 #include "cmd/cli/arguments.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
+#include "cmd/node/addresses.hpp"
 #include "cmd/node/limits.hpp"
 #include "cmd/subcommands.hpp"
 
@@ -17,8 +18,6 @@
 namespace graftd {
 namespace {
 
-constexpr std::uint16_t http_port_default = 11000;
-constexpr std::uint16_t raft_port_default = 12000;
 constexpr std::size_t id_bytes_max = 64;
 constexpr std::size_t http_threads_max = 64;
 constexpr std::int64_t heartbeats_per_election_min = 3;
@@ -28,6 +27,7 @@ struct Words {
   std::map<std::string, std::string> flags;
   std::vector<std::string> hosts;
   bool chaos = false;
+  bool insecure = false;
   bool learner = false;
   bool force_new_cluster = false;
   bool json = false;
@@ -51,6 +51,9 @@ void declare(CLI::App& app, Words& words) {
                  "without one always work (repeatable)")
       ->type_name("NAME");
   app.add_flag("--chaos", words.chaos, "let `graftd chaos -on node:...` order faults over HTTP");
+  app.add_flag("--insecure",
+               words.insecure,
+               "this network is trusted: serve other machines without encryption");
   app.add_flag("--learner", words.learner, "with -join: follow the cluster, but never vote in it");
   app.add_flag(
       "--force-new-cluster",
@@ -113,61 +116,6 @@ std::string parse_data_directory(const Words& words, const Environment& environm
                    words.positionals[0] + "\"");
   }
   return expand_home(words.positionals.front(), environment);
-}
-
-bool is_unspecified(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
-
-// Of several addresses, the first one may be the same on every machine (Vagrant's 10.0.2.15); the
-// one that leads to the cluster is not.
-std::string choose_address(NodeOptions& options) {
-  const std::vector<std::string> own = reachable_addresses();
-  if (own.empty()) {
-    options.warnings.emplace_back(
-        "no address but loopback was found: only nodes on this machine can reach this one; "
-        "-raddr says another");
-    return "127.0.0.1";
-  }
-  std::string chosen = own.front();
-  if (own.size() > 1) {
-    if (!options.join.empty()) {
-      chosen = ipv4_address_towards(options.join.front()).value_or(chosen);
-    }
-    options.warnings.push_back("this machine has " + std::to_string(own.size()) +
-                               " addresses, and peers are told to reach it at " + chosen +
-                               "; -raddr says another");
-  }
-  return chosen;
-}
-
-void set_addresses(const Words& words, NodeOptions& options) {
-  if (const std::string* text = words.find("haddr")) {
-    options.http_listen = parse_host_port("-haddr", *text, http_port_default, every_address());
-  } else {
-    options.http_listen.host = every_address();
-  }
-  if (const std::string* text = words.find("raddr")) {
-    options.raft_advertised = parse_host_port("-raddr", *text, raft_port_default, "");
-    if (options.raft_advertised.host.empty()) {
-      options.raft_advertised.host = choose_address(options);
-    }
-    if (is_unspecified(options.raft_advertised.host)) {
-      throw BadUsage("-raddr: " + *text +
-                     " tells peers nothing; give the address or name they reach this node by");
-    }
-  } else {
-    options.raft_advertised = {choose_address(options), raft_port_default};
-  }
-  const bool here = is_local_address(options.raft_advertised.host);
-  options.raft_listen = {here ? options.raft_advertised.host : every_address(),
-                         options.raft_advertised.port};
-  options.http_advertised = options.http_listen;
-  if (is_unspecified(options.http_listen.host)) {
-    options.http_advertised.host = options.raft_advertised.host;
-  }
-  if (options.http_listen.port == options.raft_listen.port) {
-    throw BadUsage("-haddr and -raddr both use port " + std::to_string(options.raft_listen.port) +
-                   "; HTTP and peers need one each");
-  }
 }
 
 void set_http_threads(const Words& words, NodeOptions& options) {
@@ -331,7 +279,9 @@ NodeOptions options_of(const Words& words, const Environment& environment) {
   options.id = parse_id(words);
   options.data_directory = parse_data_directory(words, environment);
   set_join(words, options);
-  set_addresses(words, options);
+  options.insecure = words.insecure;
+  options.loopback_only = !words.insecure && words.find("certs") == nullptr;
+  set_addresses(words.find("haddr"), words.find("raddr"), options);
   options.hosts = words.hosts;
   set_http_threads(words, options);
   set_preset(words, options.core);

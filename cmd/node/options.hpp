@@ -25,12 +25,14 @@ struct NodeOptions {
   bool help = false;  // print the help, nothing else
   bool json = false;  // of a check: an object a line
   NodeId id;          // empty only with force_new_cluster: the directory knows it
-  HostPort http_listen = {"0.0.0.0", 11000};
+  HostPort http_listen = {"127.0.0.1", 11000};
   // What others are told. `raft_listen` is where the peer port is opened: the same port, on the
   // same address when that belongs to this machine, else on 0.0.0.0.
   HostPort http_advertised;
   HostPort raft_advertised;
   HostPort raft_listen;
+  bool insecure = false;      // the network is trusted
+  bool loopback_only = true;  // it is not, and there are no certificates
   // Names with a dot under which browsers may reach this node (net/http/guard.hpp).
   std::vector<std::string> hosts;
   // That this process can have open at once; HTTP clients leave some to the others.

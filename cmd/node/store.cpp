@@ -1,6 +1,7 @@
 #include "cmd/node/store.hpp"
 
 #include "cmd/cli/machine.hpp"
+#include "cmd/node/addresses.hpp"
 #include "cmd/node/founding.hpp"
 #include "cmd/node/log.hpp"
 #include "cmd/node/membership.hpp"
@@ -219,6 +220,13 @@ void refuse_copy_of_the_living(const OpenedStore& opened) {
   }
 }
 
+void refuse_out_of_reach(const NodeOptions& options, const OpenedStore& opened) {
+  const std::string why = out_of_reach_sentence(last_configuration(opened.recovered), options);
+  if (!why.empty()) {
+    throw CannotRun(2, why);
+  }
+}
+
 std::function<void()> end_gathering_in(DataDirectory& directory) {
   if (!directory.holds(gathering_mark)) {
     return {};
@@ -242,6 +250,7 @@ OpenedStore open_any(const NodeOptions& options, DataDirectory& directory) {
       return with_log(options, go_on_alone(options, directory));
     }
     OpenedStore opened = with_log(options, open_existing(options, directory));
+    refuse_out_of_reach(options, opened);
     refuse_copy_of_the_living(opened);
     return opened;
   }

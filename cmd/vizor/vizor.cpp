@@ -2,6 +2,7 @@
 
 #include "cmd/cli/arguments.hpp"
 #include "cmd/cli/hangup.hpp"
+#include "cmd/cli/loopback.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
 #include "cmd/subcommands.hpp"
@@ -42,12 +43,13 @@ constexpr const char* ways_in =
 constexpr const char* examples =
     "graftd vizor serve\n"
     "graftd vizor serve -addr 127.0.0.1:8090 -store ~/vizor\n"
-    "graftd vizor serve -docker=/var/run/docker.sock -beats=0.0.0.0:5044\n"
+    "graftd vizor serve -insecure -docker=/var/run/docker.sock -beats=0.0.0.0:5044\n"
     "graftd vizor serve -tail node0.log -tail node1.log -tail node2.log\n"
     "consul agent -log-json -log-level=debug ... | graftd vizor serve -tail consul1=-";
 
 struct Words {
-  std::string address = to_string(HostPort{every_address(), port_default});
+  std::string address = std::to_string(port_default);
+  bool insecure = false;
   std::string assets;
   std::string store;
   std::string store_mb = "2048";
@@ -65,8 +67,13 @@ struct Words {
 
 void declare(CLI::App& app, Words& words) {
   app.set_help_flag();
-  app.add_option(
-      "--addr", words.address, "where to listen (default 0.0.0.0:8090; [::]:8090 with IPv6 only)");
+  app.add_option("--addr",
+                 words.address,
+                 "where to listen (default 127.0.0.1:8090; with -certs or -insecure that port of "
+                 "all addresses)");
+  app.add_flag("--insecure",
+               words.insecure,
+               "this network is trusted: serve other machines without encryption");
   app.add_option("--assets", words.assets, "serve the page from this directory; for developing it");
   app.add_option("--host",
                  words.hosts,
@@ -84,7 +91,7 @@ void declare(CLI::App& app, Words& words) {
   app.add_option("--beats",
                  words.beats,
                  "listen for Beats agents (Lumberjack 2, no encryption) here; without a value at "
-                 "0.0.0.0:5044")
+                 "port 5044")
       ->expected(0, 1);
   app.add_option(
       "--tail",
@@ -170,7 +177,17 @@ bool is_left_out(const std::string& value) {
   return value == "auto" || value == "true" || value == "1" || value == "yes" || value == "on";
 }
 
-std::string beats_everywhere() { return to_string(HostPort{every_address(), beats_port_default}); }
+HostPort read_address(const Words& words,
+                      std::string_view flag,
+                      const std::string& text,
+                      std::uint16_t port) {
+  if (words.insecure) {
+    return parse_host_port(flag, text, port, every_address());
+  }
+  HostPort address = parse_host_port(flag, text, port, loopback_address);
+  require_loopback(flag, address);
+  return address;
+}
 
 void read_ways(const Words& words, const Environment& environment, viz::VizorOptions& options) {
   if (!words.docker.empty()) {
@@ -181,9 +198,9 @@ void read_ways(const Words& words, const Environment& environment, viz::VizorOpt
     throw BadUsage("-docker-all: give -docker as well");
   }
   if (!words.beats.empty()) {
-    const std::string where = is_left_out(words.beats) ? beats_everywhere() : words.beats;
-    options.beats = {.address =
-                         parse_host_port("-beats", where, beats_port_default, every_address())};
+    const std::string where =
+        is_left_out(words.beats) ? std::to_string(beats_port_default) : words.beats;
+    options.beats = {.address = read_address(words, "-beats", where, beats_port_default)};
   }
   options.tails = parse_tail_targets(words.tails);
 }
@@ -236,7 +253,8 @@ void read_chaos(const Words& words, VizorCommand& command) {
     throw BadUsage("-allow-chaos: a recorded run has no nodes that could be told anything");
   }
   if (!is_this_machine(command.options.host)) {
-    throw BadUsage("-allow-chaos: whoever reaches " + words.address +
+    throw BadUsage("-allow-chaos: whoever reaches " +
+                   to_string(HostPort{command.options.host, command.options.port}) +
                    " could kill nodes and write keys; listen on this machine only: add -addr "
                    "127.0.0.1:" +
                    std::to_string(command.options.port));
@@ -317,7 +335,7 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
   read_store(words, command);
   read_compare(words, command);
   check_assets(words.assets);
-  const HostPort address = parse_host_port("-addr", words.address, port_default, every_address());
+  const HostPort address = read_address(words, "-addr", words.address, port_default);
   command.options.host = address.host;
   command.options.port = address.port;
   command.options.assets_directory = words.assets;

@@ -109,3 +109,34 @@ class Health(unittest.TestCase):
 
 if __name__ == "__main__":
     unittest.main()
+
+
+class Entrypoint(unittest.TestCase):
+    """The images' first process, with a graftd that only tells what it was told."""
+
+    def trusts(self, *words, **environment):
+        with tempfile.TemporaryDirectory() as tools:
+            for name, text in (("graftd", 'echo "$GRAFTD_INSECURE"'), ("id", "echo 10001")):
+                path = os.path.join(tools, name)
+                with open(path, "w", encoding="utf-8") as file:
+                    file.write(f"#!/bin/sh\n{text}\n")
+                os.chmod(path, stat.S_IRWXU)
+            run = subprocess.run(
+                ["sh", os.path.join(os.path.dirname(HEALTH), "entrypoint.sh"), *words],
+                env={"PATH": f"{tools}:{os.environ['PATH']}", **environment}, check=True,
+                capture_output=True, text=True, timeout=10)
+        self.assertEqual(run.stdout == "true\n", "says -insecure" in run.stderr)
+        return run.stdout == "true\n"
+
+    def test_a_server_trusts_its_network_and_says_so_unless_it_has_certificates(self):
+        for line in ("node -id a /data/a", "node /data/a", "node graftd node", "vizor serve",
+                     "vizor serve -docker"):
+            self.assertTrue(self.trusts(*line.split()), line)
+            self.assertFalse(self.trusts(*line.split(), "-certs", "/certs"), line)
+            self.assertFalse(self.trusts(*line.split(), GRAFTD_CERTS="/certs"), line)
+        for line in ("client get a", "node sh -c graftd", "node /bin/sh -c graftd"):
+            self.assertFalse(self.trusts(*line.split()), line)
+        with tempfile.NamedTemporaryFile("w") as file:
+            self.assertTrue(self.trusts("node", "-config", file.name))
+            print("certs = /certs", file=file, flush=True)
+            self.assertFalse(self.trusts("node", "-config", file.name))

@@ -82,7 +82,7 @@ class Operated(unittest.TestCase):
         run = run_graftd(*other, "-join", f"127.0.0.1:{self.node.http_port}")
         self.assertEqual(run.returncode, 1, run.stdout)
         self.assertIn("there is a member node0 already, and it runs at", run.stdout.decode())
-        run = run_graftd(*other, "-join", f"192.0.2.1:{self.node.http_port}")
+        run = run_graftd(*other, "-insecure", "-join", f"192.0.2.1:{self.node.http_port}")
         self.assertEqual(run.returncode, 1, run.stdout)
         self.assertIn("each machine reaches only itself", run.stdout.decode())
         self.assertIn("nobody of -join answers", run.stdout.decode())

@@ -44,7 +44,7 @@ start_node() {
   [ "$n" = 0 ] || join='-join 192.168.0.10:11000'
   # shellcheck disable=SC2086
   on "$n" graftd node -id "node$n" -election-timeout 1s -heartbeat 200ms -trace off $join \
-    "/run/data$n" >"/run/node$n.out" 2>"/run/node$n.err" &
+    -insecure "/run/data$n" >"/run/node$n.out" 2>"/run/node$n.err" &
 }
 
 client() { graftd client -endpoints "$endpoints" -timeout "${patience:-4s}" "$@"; }

@@ -4,6 +4,21 @@
 
 using namespace graftd;
 
+TEST_CASE("a member that others reach over a network does not withdraw to loopback") {
+  NodeOptions options;
+  options.id = {"a"};
+  Configuration members;
+  members.members[{"a"}].raft_address = "10.0.0.1:12000";
+  CHECK(out_of_reach_sentence(members, options).empty());
+  members.members[{"b"}].raft_address = "127.0.0.1:12001";
+  CHECK(out_of_reach_sentence(members, options).starts_with("the other members reach a at 10."));
+  options.loopback_only = false;
+  CHECK(out_of_reach_sentence(members, options).empty());
+  options.loopback_only = true;
+  options.id = {"b"};
+  CHECK(out_of_reach_sentence(members, options).empty());
+}
+
 TEST_CASE("a member of another machine that tells an address of this one is named") {
   Configuration members;
   members.members[NodeId{"node0"}] = {.raft_address = "127.0.0.1:12000"};

@@ -37,7 +37,7 @@ std::string refusal(const Words& arguments, const Variables& variables = {}) {
 
 // The least that is accepted, and more.
 Words with(const Words& more) {
-  Words words = {"-id", "node0", "-raddr", "127.0.0.1:12000", "data"};
+  Words words = {"-id", "node0", "-insecure", "-raddr", "127.0.0.1:12000", "data"};
   words.insert(words.end(), more.begin(), more.end());
   return words;
 }
@@ -46,8 +46,8 @@ TEST_CASE("an id and a directory are enough") {
   const NodeOptions options = read({"-id", "node0", "data"});
   CHECK(options.id.text == "node0");
   CHECK(options.data_directory == "data");
-  CHECK(options.http_listen == HostPort{"0.0.0.0", 11000});
-  CHECK(options.raft_advertised.port == 12000);
+  CHECK(options.http_listen == HostPort{"127.0.0.1", 11000});
+  CHECK(options.raft_advertised == HostPort{"127.0.0.1", 12000});
   CHECK(options.raft_listen == options.raft_advertised);
   CHECK(options.http_advertised == HostPort{options.raft_advertised.host, 11000});
   CHECK(options.join.empty());
@@ -61,11 +61,26 @@ TEST_CASE("addresses: others are told one that means something to them") {
   NodeOptions options = read({"-id", "a", "-haddr", "127.0.0.1:1", "-raddr", "127.0.0.1:2", "d"});
   CHECK(options.http_advertised == HostPort{"127.0.0.1", 1});
   CHECK(options.raft_listen == HostPort{"127.0.0.1", 2});
-  options = read({"-id", "a", "-raddr", "node0", "d"});
+  options = read({"-id", "a", "-insecure", "-raddr", "node0", "d"});
   CHECK(options.raft_advertised == HostPort{"node0", 12000});
   CHECK(options.raft_listen == HostPort{"0.0.0.0", 12000});
   CHECK(options.http_advertised == HostPort{"node0", 11000});
   CHECK(options.http_listen == HostPort{"0.0.0.0", 11000});
+}
+
+TEST_CASE("a node stays on loopback unless the network is trusted") {
+  for (const std::string flag : {"-haddr", "-raddr", "-join", "-peers"}) {
+    for (const std::string address : {"10.0.0.1:1", "[fd00::1]:1", "kv1:1", "127.example:1"}) {
+      const Words words = {"-id", "a", flag, address, "d"};
+      CHECK(refusal(words).starts_with(flag + ": " + address + " is no loopback address"));
+      CHECK(refusal(words, {{"GRAFTD_INSECURE", "true"}}) == "");
+    }
+    for (const char* address : {"127.0.0.2:1", "[::1]:1", "localhost:1"}) {
+      CHECK(refusal({"-id", "a", flag, address, "d"}) == "");
+    }
+  }
+  CHECK(refusal({"-id", "a", "-haddr", "0.0.0.0", "d"}).find("or -insecure") != std::string::npos);
+  CHECK(read({"-id", "a", "-raddr", "localhost", "d"}).raft_listen.host == "127.0.0.1");
 }
 
 TEST_CASE("a port is enough of an address: it is that of this machine") {
@@ -213,7 +228,7 @@ TEST_CASE("help names every flag and shows an example") {
                            "-chaos",
                            "(default 67108864, 64 MiB)",
                            "(default 8192)",
-                           "graftd node -id node1 -join node0:11000 ~/node1"}) {
+                           "graftd node -id node1 -insecure -join node0:11000 ~/node1"}) {
     CHECK(help_text(node_manual()).find(text) != std::string::npos);
   }
 }

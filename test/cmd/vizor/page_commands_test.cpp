@@ -28,6 +28,16 @@ std::string refusal(const std::vector<std::string>& arguments) {
 
 }  // namespace
 
+TEST_CASE("vizor stays on loopback unless the network is trusted") {
+  CHECK(parsed({}).options.host == "127.0.0.1");
+  CHECK(parsed({"-addr", ":1"}).options.host == "127.0.0.1");
+  CHECK(parsed({"-beats"}).options.beats->address == HostPort{"127.0.0.1", 5044});
+  CHECK(refusal({"-addr", "0.0.0.0"}).starts_with("-addr: 0.0.0.0:8090 is no loopback address"));
+  CHECK(refusal({"-beats=10.0.0.1"}).starts_with("-beats: 10.0.0.1:5044 is no loopback address"));
+  CHECK(parsed({"-insecure"}).options.host == "0.0.0.0");
+  CHECK(parsed({"-insecure", "-beats"}).options.beats->address == HostPort{"0.0.0.0", 5044});
+}
+
 TEST_CASE("a page commands nothing unless vizor is told to let it, on this machine only") {
   CHECK(!parsed({"serve"}).options.carry_out);
   CHECK(!parsed({"-addr", "127.0.0.1:8090"}).options.carry_out);
@@ -35,10 +45,11 @@ TEST_CASE("a page commands nothing unless vizor is told to let it, on this machi
   CHECK(parsed({"-allow-chaos", "-addr", "[::1]:8090"}).options.carry_out);
   CHECK(parsed({"-allow-chaos", "-addr", "localhost:8090"}).options.carry_out);
   for (const char* address : {"0.0.0.0:8090", "[::]:8090", "10.0.0.1:8090", "127.example:8090"}) {
-    CHECK(refusal({"-allow-chaos", "-addr", address}).find("listen on this machine only") !=
-          std::string::npos);
+    CHECK(refusal({"-insecure", "-allow-chaos", "-addr", address})
+              .find("listen on this machine only") != std::string::npos);
   }
-  CHECK(refusal({"-allow-chaos"}).find("add -addr 127.0.0.1:8090") != std::string::npos);
+  CHECK(refusal({"-insecure", "-allow-chaos"}).find("add -addr 127.0.0.1:8090") !=
+        std::string::npos);
   CHECK(refusal({"replay", "run.ndjson", "-allow-chaos", "-addr", "127.0.0.1:8090"})
             .find("a recorded run has no nodes") != std::string::npos);
 }
