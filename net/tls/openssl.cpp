@@ -1,0 +1,130 @@
+#include "net/tls/openssl.hpp"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+#include <algorithm>
+#include <arpa/inet.h>
+#include <array>
+#include <stdexcept>
+
+namespace graftd::openssl {
+namespace {
+
+Owned<BIO> reader_of(std::string_view text) {
+  start();
+  ERR_clear_error();
+  return Owned<BIO>(
+      BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
+}
+
+// Without it OpenSSL would ask at the terminal.
+int no_password(char* /*into*/, int /*size*/, int /*writes*/, void* /*own*/) { return -1; }
+
+// Empty when it has control characters: it ends up in sentences and events.
+std::string text_of(const ASN1_STRING* string) {
+  unsigned char* bytes = nullptr;
+  const int size = ASN1_STRING_to_UTF8(&bytes, string);
+  const std::string text(bytes, bytes + std::max(size, 0));
+  OPENSSL_free(bytes);
+  return std::ranges::any_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; }) ? ""
+                                                                                          : text;
+}
+
+std::vector<std::string> parts_of(const X509_NAME* name, int kind) {
+  std::vector<std::string> parts;
+  for (int at = -1; (at = X509_NAME_get_index_by_NID(name, kind, at)) >= 0;) {
+    parts.push_back(text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at))));
+  }
+  return parts;
+}
+
+// Of two, an authority may have looked at the other.
+std::string common_name(const X509_NAME* name) {
+  const std::vector<std::string> all = parts_of(name, NID_commonName);
+  return all.size() == 1 ? all.front() : "";
+}
+
+std::vector<std::string> hosts_of(const X509& certificate) {
+  const Owned<GENERAL_NAMES> names(static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME& name = *sk_GENERAL_NAME_value(names.get(), i);
+    if (name.type == GEN_DNS) {
+      hosts.push_back(text_of(name.d.dNSName));
+    } else if (name.type == GEN_IPADD && (name.d.ip->length == 4 || name.d.ip->length == 16)) {
+      std::array<char, INET6_ADDRSTRLEN> text{};
+      inet_ntop(
+          name.d.ip->length == 4 ? AF_INET : AF_INET6, name.d.ip->data, text.data(), text.size());
+      hosts.emplace_back(text.data());
+    }
+  }
+  return hosts;
+}
+
+Holder::Kind kind_of(X509& certificate) {
+  if (X509_check_ca(&certificate) != 0) {
+    return Holder::Kind::authority;
+  }
+  const auto units = parts_of(X509_get_subject_name(&certificate), NID_organizationalUnitName);
+  if (std::ranges::find(units, member_unit) != units.end()) {
+    return Holder::Kind::member;
+  }
+  const bool serves = (X509_get_extended_key_usage(&certificate) & XKU_SSL_SERVER) != 0;
+  return serves ? Holder::Kind::server : Holder::Kind::client;
+}
+
+}  // namespace
+
+// The machine's openssl.cnf may be of another version than the one that is linked in, and threads
+// may still shake hands while the process ends.
+void start() { OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, nullptr); }
+
+std::string take_reason() {
+  const char* reason = ERR_reason_error_string(ERR_peek_error());
+  ERR_clear_error();
+  return reason == nullptr ? "no reason is given" : reason;
+}
+
+void require(bool done, const std::string& what) {
+  if (!done) {
+    throw std::runtime_error(what + " (" + take_reason() + ")");
+  }
+}
+
+std::vector<Owned<X509>> certificates_in(std::string_view pem, const std::string& file) {
+  const Owned<BIO> reader = reader_of(pem);
+  std::vector<Owned<X509>> all;
+  while (X509* one = PEM_read_bio_X509(reader.get(), nullptr, no_password, nullptr)) {
+    all.emplace_back(one);
+  }
+  require(!all.empty() && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE,
+          file + " does not hold whole certificates in PEM");
+  ERR_clear_error();
+  return all;
+}
+
+Owned<EVP_PKEY> key_in(std::string_view pem, const std::string& file) {
+  Owned<EVP_PKEY> key(PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, no_password, nullptr));
+  require(key != nullptr, file + " holds no key in PEM without a password");
+  return key;
+}
+
+CertificateFacts facts_of(X509& certificate) {
+  std::tm end{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &end);
+  return {.holder = {.name = common_name(X509_get_subject_name(&certificate)),
+                     .kind = kind_of(certificate),
+                     .hosts = hosts_of(certificate)},
+          .issuer = common_name(X509_get_issuer_name(&certificate)),
+          .end = timegm(&end)};
+}
+
+bool is_address(const std::string& host) {
+  in6_addr any{};
+  return inet_pton(AF_INET, host.c_str(), &any) == 1 ||
+         inet_pton(AF_INET6, host.c_str(), &any) == 1;
+}
+
+}  // namespace graftd::openssl
