@@ -258,8 +258,15 @@ std::optional<std::string> corrected_line(const Manual& graftd, const Words& wor
     return std::nullopt;
   }
   std::string line = "graftd";
+  // What is said here ends up in logs, so a token is not repeated.
+  bool is_secret = false;
   for (const std::string& word : meant) {
-    line += " " + for_shell(word, "~");
+    const bool names_token = is_flag(word) && flag_name(word) == "token";
+    const bool has_value = word.find('=') != std::string::npos;
+    line += is_secret                  ? " TOKEN"
+            : names_token && has_value ? " -token=TOKEN"
+                                       : " " + for_shell(word, "~");
+    is_secret = names_token && !has_value;
   }
   return line;
 }

@@ -17,7 +17,7 @@ struct Subcommand {
   const char* name;
   const char* link;  // the name the seed gave the program; it works as a link to this one
   int (*run)(std::vector<std::string> arguments);
-  Manual (*manual)();  // nullptr: it has no flags
+  Manual (*manual)();  // nullptr: it reads no flags from the environment
 };
 
 int chaos_or_sim(std::vector<std::string> arguments) {
@@ -61,6 +61,7 @@ Manual graftd_manual() {
            vizor_and_lessons_manual(),
            chaos_and_sim_manual(),
            restore_manual(),
+           cert_manual(),
            {.name = "completion",
             .operands = "bash|zsh|fish",
             .summary = "print what makes a shell complete commands and names",
@@ -70,7 +71,7 @@ Manual graftd_manual() {
                          {.name = "fish", .summary = "put it into ~/.config/fish/completions"}}},
            {.name = "man",
             .operands = "[PAGE]",
-            .summary = "print a manual page: graftd, node, client, vizor or chaos",
+            .summary = "print a manual page: graftd, node, client, vizor, chaos or cert",
             .examples = "graftd man node | man -l -"},
            {.name = "help", .operands = "[COMMAND ...]", .summary = "tell more of a command"},
            {.name = "version", .summary = "print the version"}},
@@ -79,6 +80,8 @@ Manual graftd_manual() {
                  {"start", "node"},
                  {"run", "node"},
                  {"ctl", "client"},
+                 {"certs", "cert"},
+                 {"tls", "cert"},
                  {"cli", "client"},
                  {"ui", "vizor"},
                  {"dashboard", "vizor"}}};
@@ -97,6 +100,7 @@ constexpr Subcommand subcommands[] = {
     {"vizor", "vizor", vizor_or_lessons, vizor_and_lessons_manual},
     {"chaos", nullptr, chaos_or_sim, chaos_and_sim_manual},
     {"restore", nullptr, restore_main, restore_manual},
+    {"cert", nullptr, cert_main, nullptr},
     {"completion", nullptr, completion_main, nullptr},
     {"man", nullptr, run_man, nullptr},
     {"__complete", nullptr, run_candidates, nullptr}};

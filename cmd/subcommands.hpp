@@ -16,8 +16,9 @@ int node_main(std::vector<std::string> arguments);
 int client_main(std::vector<std::string> arguments);
 int vizor_main(std::vector<std::string> arguments);
 int chaos_main(std::vector<std::string> arguments);
-// `graftd restore`.
+// `graftd restore` and `graftd cert`.
 int restore_main(std::vector<std::string> arguments);
+int cert_main(std::vector<std::string> arguments);
 // `graftd chaos sim` and `graftd vizor lessons`. The simulator (test/sim) brings them: only the
 // executable links them.
 int chaos_sim_main(std::vector<std::string> arguments);
@@ -33,6 +34,7 @@ Manual client_manual();
 Manual vizor_manual();
 Manual chaos_manual();
 Manual restore_manual();
+Manual cert_manual();
 Manual chaos_sim_manual();
 Manual vizor_lessons_manual();
 

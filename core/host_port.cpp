@@ -121,7 +121,7 @@ std::variant<HostPort, BadAddress> read_host_port(std::string_view text,
 
 std::variant<HostPort, BadAddress> read_endpoint(std::string_view text,
                                                  std::uint16_t port_default) {
-  constexpr std::string_view scheme = "http://";
+  const std::string_view scheme = text.starts_with("https://") ? "https://" : "http://";
   std::string_view address = text;
   if (address.starts_with(scheme)) {
     address.remove_prefix(scheme.size());

@@ -12,7 +12,7 @@ build=(g++ cmake ninja-build ccache libcli11-dev libboost1.81-dev libboost-json1
   libsqlite3-dev libspdlog-dev libfmt-dev doctest-dev zlib1g-dev libprotobuf-dev protobuf-compiler
   libnghttp2-dev libssl-dev esbuild zopfli)
 test=(nodejs npm chromium python3 curl iproute2 nftables clang
-  libclang-rt-14-dev clang-format procps libtcmalloc-minimal4 zsh fish mandoc)
+  libclang-rt-14-dev clang-format procps libtcmalloc-minimal4 zsh fish mandoc openssl sslscan tcpdump)
 machines=(docker.io iptables debootstrap qemu-system-x86 busybox-static cpio util-linux)
 packaging=(debhelper)
 others=(lintian golang-go golang-github-hashicorp-raft-dev prometheus)

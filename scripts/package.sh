@@ -56,7 +56,7 @@ cp -r container/debian "$tree/debian"
 [ ! -f CHANGELOG.md ] || cp CHANGELOG.md "$tree/"
 cp -r README.md docs "$tree/"
 cp "$binary" "$tree/built/graftd"
-for page in graftd graftd-node graftd-client graftd-vizor graftd-chaos; do
+for page in graftd graftd-node graftd-client graftd-vizor graftd-chaos graftd-cert; do
   describe "$tree/built/man/$page.1" man "$page"
 done
 describe "$tree/built/completion/graftd" completion bash

@@ -1,5 +1,7 @@
 #include "cmd/bench/connection.hpp"
 
+#include "cmd/cli/credentials.hpp"
+
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/read.hpp>
 
@@ -27,7 +29,8 @@ std::vector<BenchTarget> resolve_targets(const std::vector<HostPort>& endpoints)
     if (failure || found.empty()) {
       throw std::runtime_error("bench: " + to_string(endpoint) + ": " + failure.message());
     }
-    targets.push_back({.address = found.begin()->endpoint(), .host = to_string(endpoint)});
+    targets.push_back(
+        {.address = found.begin()->endpoint(), .host = to_string(endpoint), .name = endpoint.host});
   }
   return targets;
 }
@@ -41,7 +44,8 @@ BenchConnection::BenchConnection(boost::asio::io_context& loop,
       target_(first_target % targets.size()),
       timeout_(timeout),
       done_(std::move(done)),
-      socket_(loop) {}
+      certificates_(own_credentials().certificates),
+      socket_(HttpSocket::Plain(loop)) {}
 
 void BenchConnection::send() {
   deadline_ = std::chrono::steady_clock::now() + timeout_;
@@ -61,22 +65,29 @@ void BenchConnection::check_deadline(std::chrono::steady_clock::time_point now) 
 }
 
 void BenchConnection::connect() {
-  socket_.async_connect(targets_[target_].address, [this](const error_code& ec) {
+  socket_.next_layer().async_connect(targets_[target_].address, [this](const error_code& ec) {
     if (ec) {
-      return fail(ec, true);
+      return fail(ec, "refused");
     }
     connected_ = true;
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
-    write();
+    certificates_ ? shake_hands() : write();
   });
+}
+
+void BenchConnection::shake_hands() {
+  socket_.shake_hands(
+      certificates_, TlsRole::client, targets_[target_].name, [this](const Handshake& it) {
+        it.end == Handshake::End::secured ? write() : fail({}, "refused");
+      });
 }
 
 void BenchConnection::write() {
   boost::asio::async_write(
       socket_, boost::asio::buffer(request_), [this](const error_code& ec, std::size_t) {
         if (ec) {
-          return fail(ec, false);
+          return fail(ec, "broken");
         }
         read();
       });
@@ -87,7 +98,7 @@ void BenchConnection::read() {
   parser_->body_limit(answer_bytes_max);
   http::async_read(socket_, buffer_, *parser_, [this](const error_code& ec, std::size_t) {
     if (ec) {
-      return fail(ec, false);
+      return fail(ec, "broken");
     }
     take_answer();
   });
@@ -103,7 +114,7 @@ void BenchConnection::take_answer() {
   done_("");
 }
 
-void BenchConnection::fail(const error_code& why, bool connecting) {
+void BenchConnection::fail(const error_code& why, std::string_view failure) {
   error_code ignored;
   socket_.close(ignored);
   buffer_.clear();
@@ -114,7 +125,7 @@ void BenchConnection::fail(const error_code& why, bool connecting) {
   if (why == boost::asio::error::operation_aborted && !late) {
     return;  // the run is over
   }
-  done_(late ? "timed out" : (connecting ? "refused" : "broken"));
+  done_(late ? "timed out" : failure);
 }
 
 }  // namespace graftd

@@ -2,6 +2,7 @@
 
 #include "core/host_port.hpp"
 #include "core/types.hpp"
+#include "net/http/client.hpp"
 #include "net/http/node_mark.hpp"
 #include "net/http/socket.hpp"
 
@@ -24,6 +25,7 @@ namespace graftd {
 struct BenchTarget {
   boost::asio::ip::tcp::endpoint address;
   std::string host;
+  std::string name{};  // without the port, as its certificate has it
 };
 
 // Throws std::runtime_error when a name cannot be resolved.
@@ -62,15 +64,17 @@ class BenchConnection {
 
  private:
   void connect();
+  void shake_hands();
   void write();
   void read();
   void take_answer();
-  void fail(const boost::system::error_code& why, bool connecting);
+  void fail(const boost::system::error_code& why, std::string_view failure);
 
   const std::vector<BenchTarget>& targets_;
   std::size_t target_;
   Duration timeout_;
   Done done_;
+  std::shared_ptr<Certificates> certificates_;
   HttpSocket socket_;
   std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
   bool connected_ = false;

@@ -1,6 +1,7 @@
 #include "cmd/bench/removal.hpp"
 
 #include "cmd/bench/requests.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "net/http/client.hpp"
 #include "net/http/node_mark.hpp"
 
@@ -62,8 +63,8 @@ class Removal {
   }
 
   HttpConnection connection_to(std::size_t target) const {
-    const auto& address = world_.targets[target % world_.targets.size()].address;
-    return {{address.address().to_string(), address.port()}, world_.timeout};
+    const BenchTarget& it = world_.targets[target % world_.targets.size()];
+    return connection_to_node({it.name, it.address.port()}, world_.timeout);
   }
 
   std::optional<Task> take() {

@@ -1,5 +1,6 @@
 #include "cmd/bench/requests.hpp"
 
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/output.hpp"
 
 #include <boost/json.hpp>
@@ -94,6 +95,7 @@ std::uint64_t BenchKeys::zipf(Random& random) const {
 BenchRequests::BenchRequests(const BenchOptions& options, bool local)
     : options_(options),
       local_(local),
+      token_(own_credentials().token),
       random_(options.seed),
       keys_(options),
       pool_(random_text(random_, pool_bytes)) {}
@@ -130,6 +132,9 @@ bool BenchRequests::write_next(std::string& text,
   target_ += key_;
   target_ += read && local_ ? "?level=local" : "";
   write_head(text, read ? "GET" : "PUT", target_, host);
+  if (!token_.empty()) {
+    text.append("Authorization: Bearer ").append(token_).append("\r\n");
+  }
   if (read) {
     text += "\r\n";
     return true;

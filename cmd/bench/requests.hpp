@@ -51,6 +51,7 @@ class BenchRequests {
 
   BenchOptions options_;
   bool local_;
+  std::string token_;
   Random random_;
   BenchKeys keys_;
   std::string pool_;  // values are pieces of it

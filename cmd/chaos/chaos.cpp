@@ -52,7 +52,9 @@ Exit carry_out(const ChaosOptions& options, Host& host, const Voice& voice) {
 
 HttpReply call_http(const HttpAsk& ask) {
   constexpr Duration time_max = std::chrono::seconds(5);
-  HttpConnection connection(ask.to, time_max);
+  HttpConnection connection =
+      ask.vizor.empty() ? connection_to_node(ask.to, time_max)
+                        : HttpConnection(ask.to, time_max, {}, credentials_for_vizor(ask.vizor));
   const auto answer = connection.call({.method = ask.method,
                                        .target = ask.target,
                                        .path = {},
@@ -78,6 +80,8 @@ int run_chaos(const std::vector<std::string>& arguments,
     return static_cast<int>(Exit::done);
   }
   const ChaosOptions& options = std::get<ChaosOptions>(parsed);
+  use_credentials({.certificates = client_certificates(options.credentials.certs, "graftd chaos"),
+                   .token = token_of(options.credentials, environment("GRAFTD_TOKEN"))});
   const Voice voice{.out = out, .err = err, .json = options.json};
   try {
     return static_cast<int>(carry_out(options, host, voice));

@@ -62,7 +62,8 @@ HttpAsk vizor_ask(const std::string& url, const std::string& line) {
   return {.method = "POST",
           .to = std::get<HostPort>(vizor),
           .target = path.empty() || path == "/" ? "/log" : path,
-          .body = line};
+          .body = line,
+          .vizor = url};
 }
 
 void tell_vizor(Host& host, const std::string& url, const std::string& line, std::ostream& err) {

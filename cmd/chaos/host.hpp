@@ -66,6 +66,7 @@ struct HttpAsk {
   HostPort to;
   std::string target;
   std::string body;
+  std::string vizor{};  // its URL; empty: a node is asked
 };
 
 // status 0: nobody answered, and `body` says why.

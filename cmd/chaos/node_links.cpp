@@ -2,6 +2,7 @@
 
 #include "cmd/chaos/event.hpp"
 #include "cmd/chaos/host.hpp"
+#include "cmd/cli/credentials.hpp"
 
 #include <boost/json.hpp>
 
@@ -173,11 +174,11 @@ std::string to_json(const LinkWish& wish) {
 Exit apply_on_node(Host& host, const NodeWish& wish, const Voice& voice) {
   const std::string path = "/chaos/links/" + wish.link.id;
   const std::string body = to_json(wish.link);
-  const std::string undo = "curl -X DELETE http://" + to_string(wish.target.address) + path;
+  const std::string url = (own_credentials().certificates ? "https://" : "http://") +
+                          to_string(wish.target.address) + path;
+  const std::string undo = "curl -X DELETE " + url;
   if (wish.dry_run) {
-    voice.out << "curl -X PUT http://" << to_string(wish.target.address) << path << " -d '" << body
-              << "'\n# undo:\n"
-              << undo << "\n";
+    voice.out << "curl -X PUT " << url << " -d '" << body << "'\n# undo:\n" << undo << "\n";
     return Exit::done;
   }
   expect_done(wish.target, call(host, wish.target, "PUT", path, body));

@@ -119,6 +119,11 @@ const std::vector<Verb>& verbs() {
     std::vector<Verb> faults = fault_verbs();
     const std::vector<Verb> others = other_verbs();
     faults.insert(faults.end(), others.begin(), others.end());
+    for (Verb& verb : faults) {
+      if (verb.flags.contains("on")) {
+        verb.flags.insert({"certs", "token", "token-file"});
+      }
+    }
     return faults;
   }();
   return all;
@@ -204,6 +209,9 @@ void declare_how(Declarer& declare, ChaosOptions& options) {
   declare.toggle("json", options.json, "one JSON object a line");
   declare.toggle("all", options.all, "every fault of ours, as without an ID");
   declare.value("vizor", options.vizor, "tell vizor at this URL too: http://vizor:8090");
+  declare.value("certs", options.credentials.certs, certs_help);
+  declare.value("token", options.credentials.token, token_help);
+  declare.value("token-file", options.credentials.token_file, token_file_help);
   declare.value("records", options.records, "folder of the records, default /run/graftd-chaos");
 }
 
@@ -262,8 +270,12 @@ std::variant<ChaosOptions, HelpText> parse_chaos(const std::vector<std::string>&
   declare_flags(app, verb->flags, options);
   const Parsed parsed = parse(app, arguments, [&](const std::string& name) {
     constexpr std::string_view prefix = "GRAFTD_";
-    return environment("GRAFTD_CHAOS_" + name.substr(prefix.size()));
+    const auto own = environment("GRAFTD_CHAOS_" + name.substr(prefix.size()));
+    const bool is_shared = name == "GRAFTD_CERTS" || name == "GRAFTD_TOKEN_FILE";
+    return own || !is_shared ? own : environment(name);
   });
+  require_certs_for("-on", options.on, options.credentials.certs);
+  require_certs_for("-vizor", options.vizor, options.credentials.certs);
   options.verb = verb->name;
   options.words.assign(parsed.positionals.begin() + 1, parsed.positionals.end());
   return options;
@@ -278,7 +290,9 @@ Manual chaos_manual() {
       .name = "chaos",
       .operands = "COMMAND ...",
       .summary = "make faults, and undo them",
-      .notes = {{"Environment", "every flag is also read from there: -dev from GRAFTD_CHAOS_DEV."}},
+      .notes = {{"Environment",
+                 "every flag is also read from there: -dev from GRAFTD_CHAOS_DEV. GRAFTD_CERTS, "
+                 "GRAFTD_TOKEN and GRAFTD_TOKEN_FILE count as for the client."}},
       .examples = "graftd chaos delay 10000ms -dev eth0"};
   for (const chaos::Verb& verb : chaos::verbs()) {
     chaos::ChaosOptions options;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cmd/cli/arguments.hpp"
+#include "cmd/cli/credentials.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -44,6 +45,7 @@ struct ChaosOptions {
   bool all = false;
   std::string vizor;
   std::string records = "/run/graftd-chaos";
+  CredentialWords credentials{};
 };
 
 // Asked for: print it and do nothing.

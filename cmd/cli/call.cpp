@@ -1,6 +1,7 @@
 #include "cmd/cli/call.hpp"
 
 #include "cmd/cli/client_events.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "net/http/node_mark.hpp"
 
@@ -140,7 +141,8 @@ std::string saying_of(const HostPort& endpoint, const HttpResult& result) {
 ClientWorld real_client_world() {
   return {.call =
               [](const HostPort& endpoint, const HttpRequest& request, Duration timeout) {
-                HttpConnection connection(endpoint, std::min(timeout, connect_timeout_max));
+                HttpConnection connection =
+                    connection_to_node(endpoint, std::min(timeout, connect_timeout_max));
                 return connection.call(request, timeout);
               },
           .now =
@@ -175,6 +177,7 @@ CallAnswer Caller::ask(const std::string& method,
   std::optional<std::string> unknown;  // what was said when it may have been applied
   Sayings sayings(endpoints_);
   for (;;) {
+    bool is_hopeless = !unknown;
     std::int64_t left = static_cast<std::int64_t>(endpoints_.size());
     for (std::size_t i = 0; i < endpoints_.size(); ++i) {
       const HostPort& endpoint = endpoints_[i];
@@ -188,6 +191,7 @@ CallAnswer Caller::ask(const std::string& method,
       const Verdict verdict = judge(result);
       const std::string saying = saying_of(endpoint, result);
       sayings.note(i, saying);
+      is_hopeless = is_hopeless && result.has_error() && result.error().lasts;
       if (verdict == Verdict::answered) {
         // A refusal speaks of the last attempt only; that a condition did not hold, of the first.
         const bool refused = unknown && result->status >= 400 && result->status != 412;
@@ -199,7 +203,7 @@ CallAnswer Caller::ask(const std::string& method,
       if (unknown && (effect == Effect::write || world_.now() >= deadline)) {
         return OutcomeUnknown{*unknown};
       }
-      if (world_.now() >= deadline) {
+      if (world_.now() >= deadline || (is_hopeless && left == 0)) {
         return NoAnswer{sayings.text()};
       }
     }

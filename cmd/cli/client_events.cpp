@@ -1,5 +1,6 @@
 #include "cmd/cli/client_events.hpp"
 
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "core/event/line.hpp"
 #include "net/events/sinks.hpp"
@@ -34,7 +35,10 @@ ClientEvents::ClientEvents(const std::string& vizor_url, EventSinkLimits limits)
       clock_(machine_boot_id() + time_namespace()),
       incarnation_(static_cast<std::uint64_t>(now_us<std::chrono::system_clock>())),
       sink_(std::make_unique<EventSinkRunner>(
-          "vizor", make_vizor_sink(vizor_url), limits, [](const event::TraceGap&) {})) {}
+          "vizor",
+          make_vizor_sink(vizor_url, credentials_for_vizor(vizor_url)),
+          limits,
+          [](const event::TraceGap&) {})) {}
 
 std::uint64_t ClientEvents::called(std::string_view kind,
                                    std::string_view key,

@@ -1,6 +1,7 @@
 #include "cmd/cli/hangup.hpp"
 
 #include "net/events/sinks.hpp"
+#include "net/tls/certificates.hpp"
 
 #include <climits>
 
@@ -70,6 +71,7 @@ void on_hangup(int /*signal*/) {
     open_anew(stream);
   }
   open_event_files_anew();
+  read_certificates_anew();
   errno = error;
 }
 

@@ -62,9 +62,6 @@ HostPort parse_host_port(std::string_view what,
                          std::uint16_t port_default,
                          std::string_view host_default) {
   const std::string quoted = "\"" + std::string(text) + "\"";
-  if (text.starts_with("https://")) {
-    refuse_address(what, quoted + " asks for TLS, which graftd has not; write http://");
-  }
   const std::string_view port = lone_port(text);
   const std::string whole = "host:" + std::string(port);
   auto read = read_endpoint(port.empty() ? text : whole, port_default);

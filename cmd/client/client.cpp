@@ -104,6 +104,7 @@ int run_client(const std::vector<std::string>& arguments,
   if (verb == nullptr) {
     refuse_verb(options.words);
   }
+  use_credentials_of(options, environment);
   ClientEvents events =
       options.vizor_url.empty() ? ClientEvents() : ClientEvents(options.vizor_url);
   Caller caller(options.endpoints, options.timeout, real_client_world(), random_session());

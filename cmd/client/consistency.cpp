@@ -2,6 +2,7 @@
 // all at once, and then it is searched for an order in which all their answers make sense. Exit
 // code 0 when there is one, 1 when there is none.
 #include "cmd/cli/call.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
 #include "cmd/client/verbs.hpp"
@@ -107,7 +108,7 @@ class Prober {
     while (!is_over) {
       const HostPort& endpoint = endpoints_[random_.below(endpoints_.size())];
       if (!connection_ || connection_->endpoint() != endpoint) {
-        connection_.emplace(endpoint, request_timeout);
+        connection_ = connection_to_node(endpoint, request_timeout);
       }
       if (!act()) {
         std::this_thread::sleep_for(pause_unanswered);

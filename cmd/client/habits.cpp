@@ -24,8 +24,9 @@ constexpr std::string_view no_previous =
     "an answer does not tell the value before; `graftd client get -revision N KEY` reads it";
 constexpr std::string_view no_users =
     "there are no users, rights or passwords: docs/operate/security.md tells what to do instead";
-constexpr std::string_view no_tls =
-    "graftd speaks no TLS: docs/operate/security.md tells what to do instead";
+constexpr std::string_view by_certs =
+    "TLS takes one flag, -certs DIR: a folder with ca.crt, tls.crt and tls.key, as `graftd cert "
+    "new` makes it";
 constexpr std::string_view by_snapshot =
     "`graftd client snapshot save FILE` saves the whole store, and `graftd restore -id ID FILE "
     "DATA-DIR` makes a new cluster out of it";
@@ -111,9 +112,8 @@ std::vector<Lack> client_lacks() {
       {by_lease, {"expire", "pexpire", "persist", "ttl", "pttl", "setex", "psetex"}},
       {by_program, {"unlock", "session", "-acquire", "-release"}},
       {no_previous, {"-prev-kv"}},
-      {no_users,
-       {"user", "role", "auth", "acl", "login", "logout", "-user", "-password", "-token", "-a"}},
-      {no_tls, {"-cacert", "-cert", "-key", "-tls", "-ca-file", "-client-cert", "-client-key"}},
+      {no_users, {"user", "role", "auth", "acl", "login", "logout", "-user", "-password", "-a"}},
+      {by_certs, {"-cacert", "-cert", "-key", "-tls", "-ca-file", "-client-cert", "-client-key"}},
       {by_snapshot,
        {"backup", "restore", "save", "bgsave", "export", "import", "kv export", "kv import"}},
       {by_itself, {"defrag", "alarm", "bgrewriteaof"}},

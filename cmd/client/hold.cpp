@@ -4,6 +4,7 @@
 // for the one before it. So all get their turn, and one that dies makes room when its lease ends.
 // The revision of the key is the fence: it only grows from holder to holder, so whoever is written
 // to can refuse one that comes late (Kleppmann, "How to do distributed locking", 2016).
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/client/guarded.hpp"
 #include "cmd/client/verbs.hpp"
@@ -220,7 +221,7 @@ class Holder {
     request.headers.emplace_back("Accept", "application/x-ndjson");
     for (const HostPort& endpoint : run_.caller.endpoints()) {
       bool is_gone = false;
-      HttpConnection(endpoint, connect_within)
+      connection_to_node(endpoint, connect_within)
           .follow(request, std::chrono::seconds(1), [&](std::string_view part) {
             is_gone = part.find("\"deleted\"") != std::string_view::npos;
             return !is_gone && signal_seen == 0 && awake_or_asleep() < until;

@@ -1,5 +1,6 @@
 #include "cmd/client/incident.hpp"
 
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/output.hpp"
 #include "core/json_text.hpp"
@@ -22,13 +23,14 @@ namespace json = boost::json;
 constexpr Duration patience = std::chrono::milliseconds(500);
 constexpr std::size_t text_bytes_max = 400;
 
-json::value ask_story(const HostPort& vizor) {
+json::value ask_story(const HostPort& vizor, const std::string& url) {
   HttpRequest request;
   request.method = "GET";
   request.path = "/api/story";
   request.query = "n=1";
   request.target = "/api/story?n=1";
-  HttpConnection connection(vizor, patience, {.body_bytes_max = 1 << 20});
+  HttpConnection connection(
+      vizor, patience, {.body_bytes_max = 1 << 20}, credentials_for_vizor(url));
   const auto answer = connection.call(request, patience);
   if (!answer.has_value() || answer->status != 200) {
     return nullptr;
@@ -109,7 +111,7 @@ std::optional<IncidentLine> NewestIncidents::ask(const HostPort& endpoint,
   }
   auto known = stories_.find(*vizor);
   if (known == stories_.end()) {
-    known = stories_.emplace(*vizor, ask_story(*vizor)).first;
+    known = stories_.emplace(*vizor, ask_story(*vizor, cell(status.at("settings"), "vizor"))).first;
   }
   return read_incident(known->second, cell(status, "id"));
 }

@@ -127,6 +127,7 @@ std::vector<std::string> members_to_offer(const std::vector<std::string>& typed)
   std::vector<std::string> names;
   try {
     const ClientOptions options = parse_client_options(typed, process_environment);
+    use_credentials_of(options, process_environment);
     Caller caller(options.endpoints, patience, real_client_world());
     for (const boost::json::value& member : members_of(caller)) {
       names.push_back(cell(member, "id"));

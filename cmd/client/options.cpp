@@ -38,6 +38,7 @@ struct Words {
   std::string from;
   bool overwrite = false;
   std::string vizor;
+  CredentialWords credentials;
   BenchWords bench;
 };
 
@@ -52,6 +53,9 @@ void declare(CLI::App& app, Words& words) {
       ->type_name("TIME");
   app.add_option("--o", words.output, "text, json, or raw (a value without the newline)")
       ->type_name("text|json|raw");
+  app.add_option("--certs", words.credentials.certs, certs_help)->type_name("DIR");
+  app.add_option("--token", words.credentials.token, token_help)->type_name("TOKEN");
+  app.add_option("--token-file", words.credentials.token_file, token_file_help)->type_name("FILE");
   app.add_flag("--local", words.local, "read what the node has, even if it is old");
   app.add_flag("--cluster", words.cluster, "all members, not only the endpoints");
   app.add_flag("--prefix", words.prefix, "all keys that begin so");
@@ -188,6 +192,17 @@ std::string parse_revision(const std::string& flag, const std::string& text) {
   return text;
 }
 
+CredentialWords parse_credentials(const Words& words) {
+  require_certs_for("-endpoints", words.endpoints, words.credentials.certs);
+  require_certs_for("-vizor", words.vizor, words.credentials.certs);
+  if (words.from.find("https://") != std::string::npos) {
+    throw BadUsage(
+        "-from: etcd is asked without TLS; give an http:// address of it, or its snapshot to "
+        "`graftd restore`");
+  }
+  return words.credentials;
+}
+
 std::string parse_vizor(const std::string& url) {
   if (!url.empty() && !std::holds_alternative<HostPort>(read_endpoint(url))) {
     throw BadUsage("-vizor: \"" + url + "\" is no address of a vizor, as http://127.0.0.1:8090");
@@ -248,6 +263,7 @@ ClientOptions parse_client_options(const std::vector<std::string>& typed,
     options.from = parse_endpoints("-from", words.from, etcd_port_default);
   }
   options.overwrite = words.overwrite;
+  options.credentials = parse_credentials(words);
   options.vizor_url = parse_vizor(words.vizor);
   if (bench) {
     options.bench = read_bench_options(words.bench);
@@ -256,6 +272,12 @@ ClientOptions parse_client_options(const std::vector<std::string>& typed,
     }
   }
   return options;
+}
+
+void use_credentials_of(const ClientOptions& options, const Environment& environment) {
+  const std::string token = token_of(options.credentials, environment("GRAFTD_TOKEN"));
+  use_credentials({.certificates = client_certificates(options.credentials.certs, "graftd client"),
+                   .token = options.bench.api == BenchApi::etcd ? "" : token});
 }
 
 std::vector<FlagText> client_flags() {

@@ -2,6 +2,7 @@
 
 #include "cmd/bench/options.hpp"
 #include "cmd/cli/arguments.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"
 
@@ -38,11 +39,15 @@ struct ClientOptions {
   std::string vizor_url;           // told what is asked and answered; empty: none
   BenchOptions bench;              // of the verb bench
   std::vector<std::string> words;  // verb and operands
+  CredentialWords credentials{};
 };
 
 // Throws BadUsage.
 ClientOptions parse_client_options(const std::vector<std::string>& arguments,
                                    const Environment& environment);
+
+// From here on nodes are shown the certificate and the token that were named. Throws.
+void use_credentials_of(const ClientOptions& options, const Environment& environment);
 
 // All but those that bench alone has.
 std::vector<FlagText> client_flags();

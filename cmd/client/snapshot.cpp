@@ -1,5 +1,6 @@
 #include "cmd/cli/backup_file.hpp"
 #include "cmd/cli/call.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "cmd/client/verbs.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_text.hpp"
@@ -114,7 +115,7 @@ int save(ClientRun& run, const std::string& path) {
     Contents contents;
     BackupFlaw flaw;
     const HttpResult result =
-        HttpConnection(endpoint, std::chrono::seconds(1))
+        connection_to_node(endpoint, std::chrono::seconds(1))
             .follow(request, std::chrono::seconds(30), [&](std::string_view part) {
               flaw = reader.read(part, [&](const BackupPart& one) { contents.note(one); });
               file.write(part);

@@ -1,6 +1,7 @@
 // The verb watch: prints what happens to keys, or runs a command for each change, until somebody
 // ends it. When a node goes away, another one is asked for all that comes behind the last one seen.
 #include "cmd/cli/call.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "cmd/client/command.hpp"
 #include "cmd/client/verbs.hpp"
 #include "cmd/subcommands.hpp"
@@ -70,7 +71,7 @@ class Watcher {
                      (next_.empty() ? "" : "&since=" + next_);
     request.headers.emplace_back("Accept", "application/x-ndjson");
     std::string rest;  // of a line that is not whole yet
-    return HttpConnection(endpoint, connect_timeout)
+    return connection_to_node(endpoint, connect_timeout)
         .follow(request, silence_max, [&](std::string_view part) {
           rest += part;
           std::size_t begin = 0;

@@ -1,12 +1,15 @@
 #include "cmd/node/check.hpp"
 
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/node/http.hpp"
 #include "core/host_port.hpp"
 #include "core/json_text.hpp"
 #include "net/http/client.hpp"
 #include "net/http/open_files.hpp"
+#include "net/tls/certificates.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -30,9 +33,10 @@ struct Part {
   Findings (*look)(const NodeOptions&);
 };
 
-constexpr std::array<Part, 8> parts = {{
+constexpr std::array<Part, 9> parts = {{
     {"addresses", check_addresses},
     {"ports", check_ports},
+    {"certs", check_certificates},
     {"directory", check_directory},
     {"disk", check_disk},
     {"clock", [](const NodeOptions&) { return check_clock(); }},
@@ -62,7 +66,8 @@ Finding judge_file(const std::string& path) {
 // A node does without it.
 Finding judge_vizor(const std::string& url) {
   const auto read = read_endpoint(url);
-  HttpConnection connection(std::get<HostPort>(read), vizor_answer_max);
+  HttpConnection connection(
+      std::get<HostPort>(read), vizor_answer_max, {}, credentials_for_vizor(url));
   const auto answer = connection.call({.method = "GET", .target = "/"}, vizor_answer_max);
   if (!answer) {
     return {Grade::warning,
@@ -108,6 +113,35 @@ Findings check_clock() {
              "page do: install chrony or systemd-timesyncd"}};
   }
   return {{Grade::ok, "the clock is synchronised"}};
+}
+
+Findings check_certificates(const NodeOptions& options) {
+  if (options.certs.empty()) {
+    return {};
+  }
+  try {
+    use_credentials({std::make_shared<Certificates>(CertificatesOptions{
+        .folder = options.certs, .member = options.id.text, .tolerates_plain = options.insecure})});
+  } catch (const std::runtime_error& flaw) {
+    return {{Grade::error, flaw.what()}};
+  }
+  const CertificateFacts own = own_credentials().certificates->own().value_or(CertificateFacts{});
+  const std::string end = near_end(own.end, std::time(nullptr));
+  Findings findings = {
+      end.empty()
+          ? Finding{Grade::ok,
+                    "tls.crt is that of " + own.holder.name + " until " + day_of(own.end)}
+          : Finding{Grade::warning, "tls.crt " + end + "; `graftd cert renew` makes a new one"}};
+  const std::string& host = options.http_advertised.host;
+  const std::string wildcard = "*" + host.substr(std::min(host.find('.'), host.size()));
+  if (std::ranges::none_of(own.holder.hosts,
+                           [&](const auto& it) { return it == host || it == wildcard; })) {
+    findings.push_back({Grade::warning,
+                        "tls.crt does not name " + host +
+                            ", so clients that call it there refuse it; make one for " +
+                            own.holder.name + "=" + host});
+  }
+  return findings;
 }
 
 Findings check_files(const NodeOptions& options) {

@@ -26,6 +26,8 @@ using Findings = std::vector<Finding>;
 Findings check_addresses(const NodeOptions& options);
 // Whether both ports can be listened at.
 Findings check_ports(const NodeOptions& options);
+// Whether the folder of -certs is of this node. The parts after it call others with it.
+Findings check_certificates(const NodeOptions& options);
 // Rights, space, who uses it, and whether a node could start with what it holds.
 Findings check_directory(const NodeOptions& options);
 // Whoever gives a wrong directory, such as a home, founds a node among its files. Says so when it

@@ -1,3 +1,5 @@
+#include "cmd/cli/call.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/news/sentences.hpp"
 #include "cmd/node/check.hpp"
@@ -113,11 +115,14 @@ std::optional<Duration> clock_ahead(const boost::json::object& status,
 }
 
 Finding judge_member(const HostPort& endpoint) {
-  HttpConnection connection(endpoint, answer_time_max);
+  HttpConnection connection = connection_to_node(endpoint, answer_time_max);
   const Duration asked = wall_clock();
   const auto answer = connection.call({.method = "GET", .target = "/v1/status"}, answer_time_max);
   const Duration answered = wall_clock();
   const std::string who = to_string(endpoint);
+  if (answer ? is_of_node(*answer) && answer->status / 100 == 4 : answer.error().lasts) {
+    return {Grade::error, saying_of(endpoint, answer)};
+  }
   if (!answer) {
     return {Grade::warning, answer.error().message + "; it has to run when this node starts"};
   }
@@ -142,7 +147,7 @@ Finding judge_member(const HostPort& endpoint) {
 
 // What that node knows; empty when it tells nothing.
 boost::json::array members_told_by(const HostPort& endpoint) {
-  HttpConnection connection(endpoint, answer_time_max);
+  HttpConnection connection = connection_to_node(endpoint, answer_time_max);
   const auto answer = connection.call({.method = "GET", .target = "/v1/members"}, answer_time_max);
   boost::system::error_code error;
   const boost::json::value body = boost::json::parse(answer ? answer->body : "", error);

@@ -7,7 +7,7 @@ namespace graftd {
 
 namespace {
 
-constexpr std::array<NodeFlag, 20> flags = {{
+constexpr std::array<NodeFlag, 21> flags = {{
     {"config",
      "FILE",
      "a file with more flags, one a line without dashes: name = value; what the command line or "
@@ -33,6 +33,10 @@ constexpr std::array<NodeFlag, 20> flags = {{
      "HOST:PORT,...",
      "HTTP addresses of all first members, this one too, the same on every node: one of them "
      "founds the cluster, the others join"},
+    {"certs",
+     "DIR",
+     "speak TLS on both ports, with this node's folder of `graftd cert new`; with -insecure also "
+     "serve and call those who speak none"},
     {"join-timeout", "TIME", "how long to try to become a member (default 20s)"},
     {"vizor", "URL", "send events to this vizor: http://host:8090"},
     {"events",
@@ -75,8 +79,9 @@ constexpr std::string_view no_memory =
     "every node keeps its data in a directory: graftd node -id node0 ~/node0";
 constexpr std::string_view by_peers =
     "-peers names all first members, the same on each, and one of them founds the cluster";
-constexpr std::string_view no_tls =
-    "graftd speaks no TLS: docs/operate/security.md tells what to do instead";
+constexpr std::string_view by_certs =
+    "TLS takes one flag, -certs DIR: a folder with ca.crt, tls.crt and tls.key, as `graftd cert "
+    "new` makes it";
 
 }  // namespace
 
@@ -100,11 +105,11 @@ Manual node_manual() {
           .lacks = {{"-dev", no_memory},
                     {"-bootstrap", by_peers},
                     {"-bootstrap-expect", by_peers},
-                    {"-cert-file", no_tls},
-                    {"-key-file", no_tls},
-                    {"-trusted-ca-file", no_tls},
-                    {"-client-cert-auth", no_tls},
-                    {"-encrypt", no_tls}}};
+                    {"-cert-file", by_certs},
+                    {"-key-file", by_certs},
+                    {"-trusted-ca-file", by_certs},
+                    {"-client-cert-auth", by_certs},
+                    {"-encrypt", by_certs}}};
 }
 
 }  // namespace graftd

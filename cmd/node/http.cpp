@@ -110,6 +110,7 @@ HttpServerOptions http_options_of(const NodeOptions& options) {
     return is_chaos(path) || path == "/health" || api_goes_first(path);
   };
   http.say = log_warning;
+  http.certificates = options.certificates;
   http.routes = api_route_names().size();
   leave_files_free(http, options.files_max);
   return http;
@@ -127,7 +128,8 @@ NodeHttp::NodeHttp(const NodeOptions& options, NodeHttpOutlets outlets)
           EtcdOptions{.own = options.id,
                       .newest = outlets_.newest,
                       .key_bytes_max = options.core.key_bytes_max,
-                      .value_bytes_max = options.core.value_bytes_max})) {}
+                      .value_bytes_max = options.core.value_bytes_max,
+                      .scheme = options.certs.empty() ? "http://" : "https://"})) {}
 
 void NodeHttp::handle(HttpRequest&& request, HttpRespond&& respond) {
   if (is_chaos(request.path)) {

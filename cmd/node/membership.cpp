@@ -1,6 +1,7 @@
 #include "cmd/node/membership.hpp"
 
 #include "cmd/cli/call.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "cmd/node/log.hpp"
 #include "net/api/kv.hpp"
 #include "net/http/client.hpp"
@@ -124,15 +125,17 @@ Attempt<T> attempt_until(const std::vector<HostPort>& endpoints,
 }
 
 Attempt<ClusterContact> contact(const HostPort& endpoint) {
-  HttpConnection connection(endpoint, connect_timeout);
+  HttpConnection connection = connection_to_node(endpoint, connect_timeout);
   const auto status = connection.call({.method = "GET", .target = "/v1/status"}, connect_timeout);
   if (!status) {
-    return JoinFailure{false, status.error().message};
+    return JoinFailure{.sentence = status.error().message, .says_what_to_do = status.error().lasts};
   }
   const std::optional<json::object> answer = object_of(*status);
   const ClusterId cluster{answer ? text_of(*answer, "cluster") : ""};
   if (cluster.text.empty()) {
-    return JoinFailure{.sentence = saying_of(endpoint, status), .answered = is_of_node(*status)};
+    return JoinFailure{.sentence = saying_of(endpoint, status),
+                       .answered = is_of_node(*status),
+                       .says_what_to_do = is_of_node(*status) && status->status == 400};
   }
   const auto members =
       connection.call({.method = "GET", .target = "/v1/members?timeout=1s"}, connect_timeout);
@@ -187,7 +190,7 @@ Attempt<Joined> join_through(const HostPort& endpoint,
                              const Identity& identity,
                              bool was_member,
                              const SeenMember& seen) {
-  HttpConnection connection(endpoint, connect_timeout);
+  HttpConnection connection = connection_to_node(endpoint, connect_timeout);
   const auto status = connection.call({.method = "GET", .target = "/v1/status"}, connect_timeout);
   if (!status) {
     return JoinFailure{false, status.error().message};
@@ -267,16 +270,17 @@ std::variant<ClusterContact, JoinFailure> find_cluster(const std::vector<HostPor
   if (auto* failure = std::get_if<JoinFailure>(&result)) {
     failure->sentence =
         "cannot join through " + names_of(endpoints) + ": " + failure->sentence +
-        (failure->answered ? "; start the other members of its cluster, or, if they are lost for "
-                             "good, let it go on alone with -force-new-cluster"
-                           : "; start a node there first, or give the address where it serves "
-                             "HTTP with -join host:port");
+        (failure->says_what_to_do ? ""
+         : failure->answered ? "; start the other members of its cluster, or, if they are lost for "
+                               "good, let it go on alone with -force-new-cluster"
+                             : "; start a node there first, or give the address where it serves "
+                               "HTTP with -join host:port");
   }
   return result;
 }
 
 std::optional<json::object> status_at(const HostPort& endpoint, const std::string& query) {
-  HttpConnection connection(endpoint, glance);
+  HttpConnection connection = connection_to_node(endpoint, glance);
   const auto status = connection.call({.method = "GET", .target = "/v1/status" + query}, glance);
   return status ? object_of(*status) : std::nullopt;
 }

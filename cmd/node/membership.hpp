@@ -30,9 +30,10 @@ struct ClusterContact {
 struct JoinFailure {
   bool refused = false;  // the cluster said no; otherwise nobody could be reached, or in time
   std::string sentence;
-  bool member = false;     // already, and only has to catch up
-  bool elsewhere = false;  // another cluster is at that address
-  bool answered = false;   // a node did, which cannot help now
+  bool member = false;           // already, and only has to catch up
+  bool elsewhere = false;        // another cluster is at that address
+  bool answered = false;         // a node did, which cannot help now
+  bool says_what_to_do = false;  // the sentence, about certificates
 };
 
 struct Joined {

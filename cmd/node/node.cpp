@@ -1,5 +1,6 @@
 #include "cmd/node/node.hpp"
 
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/hangup.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/node/check.hpp"
@@ -10,6 +11,7 @@
 #include "cmd/node/store.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/open_files.hpp"
+#include "net/tls/certificates.hpp"
 #include "store/state/removal.hpp"
 
 #include <chrono>
@@ -41,6 +43,19 @@ void take_open_files(NodeOptions& options) {
   }
 }
 
+void take_certificates(NodeOptions& options) {
+  if (!options.certs.empty()) {
+    options.certificates =
+        std::make_shared<Certificates>(CertificatesOptions{.folder = options.certs,
+                                                           .serves = true,
+                                                           .member = options.id.text,
+                                                           .tolerates_plain = options.insecure,
+                                                           .tell = log_info,
+                                                           .warn = log_warning});
+    use_credentials({options.certificates});
+  }
+}
+
 RunEnd run_once(const NodeOptions& options, DataDirectory& directory) {
   end_at_once_when_asked();
   NodeProcess process(options);
@@ -67,6 +82,7 @@ int run_node(const NodeOptions& wanted) {
       }
     }
     take_open_files(options);
+    take_certificates(options);
     RunEnd end = run_once(options, directory);
     while (!end.way_back.empty()) {
       if (end.overruled) {
@@ -132,6 +148,7 @@ EventStreamOptions stream_options_of(const NodeOptions& options) {
   stream.descriptor = to_output ? STDOUT_FILENO : -1;
   stream.file = to_output ? "" : options.events_file;
   stream.vizor = options.vizor_url;
+  stream.certificates = credentials_for_vizor(options.vizor_url).certificates;
   if (options.vizor_url.empty()) {
     stream.gathering = gathering_for_files;
   }

@@ -1,6 +1,7 @@
 #include "cmd/node/options.hpp"
 
 #include "cmd/cli/arguments.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
 #include "cmd/node/addresses.hpp"
@@ -253,7 +254,8 @@ void set_observation(const Words& words, NodeOptions& options) {
         "-log-format", *text, {{"text", LogFormat::text}, {"json", LogFormat::json}});
   }
   if (const std::string* text = words.find("vizor")) {
-    if (!text->starts_with("http://") || text->size() == std::string("http://").size()) {
+    if (!(text->starts_with("http://") || text->starts_with("https://")) ||
+        text->ends_with("://")) {
       throw BadUsage("-vizor: \"" + *text +
                      "\" is no address of a vizor, as http://127.0.0.1:8090");
     }
@@ -274,6 +276,18 @@ void set_observation(const Words& words, NodeOptions& options) {
   }
 }
 
+void set_certs(const Words& words, const Environment& environment, NodeOptions& options) {
+  options.certs = expand_home(words.flags.at("certs"), environment);
+  for (const char* flag : {"haddr", "raddr", "join", "peers", "vizor"}) {
+    require_certs_for(std::string("-") + flag, words.flags.at(flag), options.certs);
+  }
+  if (!options.certs.empty() && options.insecure) {
+    options.warnings.emplace_back(
+        "-insecure lets in whoever speaks no TLS, as a member too; leave it out when all nodes and "
+        "clients have -certs");
+  }
+}
+
 NodeOptions options_of(const Words& words, const Environment& environment) {
   NodeOptions options;
   options.id = parse_id(words);
@@ -288,6 +302,7 @@ NodeOptions options_of(const Words& words, const Environment& environment) {
   set_timers(words, environment, options);
   set_limits(words, options.core);
   set_observation(words, options);
+  set_certs(words, environment, options);
   options.json = words.json;
   return options;
 }

@@ -7,12 +7,15 @@
 #include "core/types.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 namespace graftd {
+
+class Certificates;
 
 // A variable of the seed that is accepted, so that its scripts keep working, and means nothing:
 // followers are told of a commit with the next message, and that is not put off.
@@ -39,6 +42,9 @@ struct NodeOptions {
   std::size_t files_max = 65536;
   // That serve HTTP beside the replica's loop; 0: the loop does it.
   std::size_t http_threads = 0;
+
+  std::string certs;                           // a folder; empty: no TLS
+  std::shared_ptr<Certificates> certificates;  // what it holds, once the node runs
 
   std::vector<HostPort> join;   // empty: found a cluster, or go on with the one on the disk
   std::vector<HostPort> peers;  // of all first members, this one too; the same on every node

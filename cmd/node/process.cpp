@@ -46,8 +46,8 @@ std::string start_sentence(const NodeOptions& options,
                            const std::string& past) {
   return "started graftd " GRAFTD_VERSION " in " + options.data_directory + ", which " + past +
          identity.cluster.text + "; incarnation " + std::to_string(identity.incarnation.value) +
-         ", HTTP on " + to_string(options.http_listen) + ", peers on " +
-         to_string(options.raft_advertised);
+         (options.certs.empty() ? ", HTTP on " : ", HTTPS on ") + to_string(options.http_listen) +
+         ", peers on " + to_string(options.raft_advertised);
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ void NodeProcess::State::start(OpenedStore opened) {
       [this](const event::TraceGap& gap) {
         asio::post(loop, [this, gap] { replica_loop->take(Report{gap}); });
       });
-  peers.emplace(loop, identity, PeerLimits{}, peer_callbacks());
+  peers.emplace(loop, identity, PeerLimits{}, peer_callbacks(), options.certificates);
   peers->listen(options.raft_listen.host, options.raft_listen.port);
   const auto on_space = [this](const SpaceLeft& left) {
     asio::post(loop, [this, left] {

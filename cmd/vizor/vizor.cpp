@@ -6,6 +6,7 @@
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
 #include "cmd/subcommands.hpp"
+#include "cmd/vizor/certs.hpp"
 #include "cmd/vizor/explain.hpp"
 #include "cmd/vizor/own_nodes.hpp"
 #include "cmd/vizor/page_commands.hpp"
@@ -63,6 +64,7 @@ struct Words {
   bool allow_chaos = false;
   std::string nodes;
   std::string compare;
+  CredentialWords credentials;
 };
 
 void declare(CLI::App& app, Words& words) {
@@ -90,7 +92,7 @@ void declare(CLI::App& app, Words& words) {
                  "the beginning of the label PREFIX.logs.NAME=stdout (default aliyun)");
   app.add_option("--beats",
                  words.beats,
-                 "listen for Beats agents (Lumberjack 2, no encryption) here; without a value at "
+                 "listen for Beats agents (Lumberjack 2) here; without a value at "
                  "port 5044")
       ->expected(0, 1);
   app.add_option(
@@ -118,6 +120,7 @@ void declare(CLI::App& app, Words& words) {
                  "(default: those on this machine that you started with -vizor and this one's "
                  "address)")
       ->type_name("HOST:PORT,...");
+  declare_credentials(app, words.credentials);
 }
 
 void check_assets(const std::string& directory) {
@@ -181,7 +184,7 @@ HostPort read_address(const Words& words,
                       std::string_view flag,
                       const std::string& text,
                       std::uint16_t port) {
-  if (words.insecure) {
+  if (words.insecure || !words.credentials.certs.empty()) {
     return parse_host_port(flag, text, port, every_address());
   }
   HostPort address = parse_host_port(flag, text, port, loopback_address);
@@ -277,6 +280,7 @@ int serve(const VizorCommand& command) {
   options.say = [](const std::string& sentence) {
     std::cerr << "graftd vizor: " << sentence << std::endl;
   };
+  take_credentials(command.credentials, command.insecure, options);
   // A record is large, and kept by the server in another form.
   std::string recorded = read_recorded(command.replay);
   if (!command.compare.empty()) {
@@ -296,7 +300,8 @@ int serve(const VizorCommand& command) {
   });
   const bool everywhere = options.host == "0.0.0.0" || options.host == "::";
   const HostPort page{everywhere ? "127.0.0.1" : options.host, server.port()};
-  std::cout << "vizor: the page is at http://" << to_string(page) << "/, events go to http://"
+  const char* scheme = options.certificates ? "https://" : "http://";
+  std::cout << "vizor: the page is at " << scheme << to_string(page) << "/, events go to " << scheme
             << to_string(HostPort{options.host, server.port()}) << std::endl;
   if (options.beats) {
     std::cout << "vizor: Beats agents send to "
@@ -332,6 +337,9 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
     throw BadUsage("vizor has the commands serve, replay, explain, check, compare and lessons; \"" +
                    parsed.positionals.front() + "\" is none");
   }
+  require_certs_for("-nodes", words.nodes, words.credentials.certs);
+  command.credentials = words.credentials;
+  command.insecure = words.insecure;
   read_store(words, command);
   read_compare(words, command);
   check_assets(words.assets);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cmd/cli/arguments.hpp"
+#include "cmd/cli/credentials.hpp"
 #include "viz/server/server.hpp"
 
 #include <string>
@@ -15,6 +16,8 @@ struct VizorCommand {
   std::vector<std::string> replay;
   // A recorded run that is laid beside it; empty for none.
   std::string compare;
+  CredentialWords credentials{};
+  bool insecure = false;  // with certificates: it takes plain connections too
 };
 
 // The words after `graftd vizor`. Throws BadUsage.

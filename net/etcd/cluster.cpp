@@ -13,13 +13,15 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-void write_members(google::protobuf::RepeatedPtrField<pb::Member>& out, const MembersReport& all) {
+void write_members(google::protobuf::RepeatedPtrField<pb::Member>& out,
+                   const MembersReport& all,
+                   const std::string& scheme) {
   for (const MemberReport& report : all.members) {
     pb::Member& member = *out.Add();
     member.set_id(etcd_id_of(report.id.text));
     member.set_name(report.id.text);
-    member.add_peerurls("http://" + report.member.raft_address);
-    member.add_clienturls("http://" + report.member.http_address);
+    member.add_peerurls(scheme + report.member.raft_address);
+    member.add_clienturls(scheme + report.member.http_address);
     member.set_islearner(report.member.role == MemberRole::learner);
   }
 }
@@ -74,7 +76,7 @@ void change_member(EtcdStore& store,
       with_members(*self, reply, [reply](const auto& store_now, const Answer& it, const auto& now) {
         Told told;
         store_now->write_header(*told.mutable_header(), it, {});
-        write_members(*told.mutable_members(), now);
+        write_members(*told.mutable_members(), now, store_now->options().scheme);
         reply(std::move(told));
       });
     });
@@ -90,7 +92,7 @@ void answer_members(EtcdStore& store,
       store, reply, [reply](const auto& self, const Answer& answer, const MembersReport& all) {
         pb::MemberListResponse told;
         self->write_header(*told.mutable_header(), answer, {});
-        write_members(*told.mutable_members(), all);
+        write_members(*told.mutable_members(), all, self->options().scheme);
         reply(std::move(told));
       });
 }

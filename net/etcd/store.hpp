@@ -32,6 +32,7 @@ struct EtcdOptions {
   // A request beyond them is too large.
   std::size_t key_bytes_max = 1024;
   std::size_t value_bytes_max = 1 << 20;
+  std::string scheme = "http://";  // of the URLs of members
 };
 
 // The replica, as calls in etcd's words ask it. What they mean is decided by the same transactions,

@@ -133,8 +133,8 @@ constexpr HttpClientLimits answer_limits{.header_bytes_max = 8 << 10, .body_byte
 
 class VizorSink : public EventSink {
  public:
-  explicit VizorSink(const HostPort& endpoint)
-      : connection_(endpoint, connect_timeout, answer_limits) {}
+  VizorSink(const HostPort& endpoint, const HttpCredentials& credentials)
+      : connection_(endpoint, connect_timeout, answer_limits, credentials) {}
 
   Delivery deliver(std::string_view lines, const std::function<bool()>&) override {
     HttpRequest request;
@@ -369,14 +369,15 @@ std::unique_ptr<EventSink> make_file_sink(const std::string& path) {
 
 void open_event_files_anew() noexcept { ++renewals; }
 
-std::unique_ptr<EventSink> make_vizor_sink(const std::string& url) {
+std::unique_ptr<EventSink> make_vizor_sink(const std::string& url,
+                                           const HttpCredentials& credentials) {
   const auto vizor = read_endpoint(url);
   if (!std::holds_alternative<HostPort>(vizor)) {
     throw std::runtime_error("cannot send events to " + url + ": \"" + url +
                              "\" is not an address: write it as host:port, like node0:11000 or "
                              "[::1]:11000; give -vizor http://HOST:PORT");
   }
-  return std::make_unique<VizorSink>(std::get<HostPort>(vizor));
+  return std::make_unique<VizorSink>(std::get<HostPort>(vizor), credentials);
 }
 
 }  // namespace graftd

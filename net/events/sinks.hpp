@@ -3,6 +3,7 @@
 #include "core/event/event.hpp"
 #include "net/events/queue.hpp"
 #include "net/events/stream.hpp"
+#include "net/http/client.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -128,6 +129,7 @@ void open_event_files_anew() noexcept;
 // Lines to vizor: POST /ingest on one connection that is kept, a batch at a time, resent until it
 // was answered. A batch may arrive twice; vizor knows events by their numbers. Throws
 // std::runtime_error with a sentence when the URL is not http://host:port.
-std::unique_ptr<EventSink> make_vizor_sink(const std::string& url);
+std::unique_ptr<EventSink> make_vizor_sink(const std::string& url,
+                                           const HttpCredentials& credentials = {});
 
 }  // namespace graftd

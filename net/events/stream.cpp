@@ -51,7 +51,7 @@ EventStream::State::State(const EventStreamOptions& options, Encode encoding, On
     add_sink("file", make_file_sink(options.file), limits);
   }
   if (!options.vizor.empty()) {
-    add_sink("vizor", make_vizor_sink(options.vizor), limits);
+    add_sink("vizor", make_vizor_sink(options.vizor, {options.certificates}), limits);
   }
   encoder = start_quiet_thread([this] { run(); });
 }

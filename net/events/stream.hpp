@@ -13,10 +13,13 @@
 
 namespace graftd {
 
+class Certificates;
+
 struct EventStreamOptions {
-  int descriptor = -1;  // 1 = stdout; -1 = none
-  std::string file;     // appended to; empty = none
-  std::string vizor;    // http://host:port; empty = none
+  int descriptor = -1;                         // 1 = stdout; -1 = none
+  std::string file;                            // appended to; empty = none
+  std::string vizor;                           // http://host:port; empty = none
+  std::shared_ptr<Certificates> certificates;  // for that vizor; null = no TLS
 
   // Events not encoded yet; beyond either the oldest are lost.
   std::size_t queue_events_max = 65536;

@@ -25,12 +25,12 @@ std::chrono::nanoseconds since(const timespec& then) {
 
 }  // namespace
 
-void note_arrivals(HttpSocket& socket) {
+void note_arrivals(HttpSocket::Plain& socket) {
   const int on = 1;
   ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_TIMESTAMPNS, &on, sizeof(on));
 }
 
-Arrival receive(HttpSocket& socket, boost::asio::mutable_buffer target) {
+Arrival receive(HttpSocket::Plain& socket, boost::asio::mutable_buffer target) {
   iovec place{target.data(), target.size()};
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(timespec))> notes;
   msghdr message{};

@@ -19,7 +19,7 @@ struct Arrival {
 };
 
 // Asks the kernel to note when something comes in (socket(7), SO_TIMESTAMPNS).
-void note_arrivals(HttpSocket& socket);
-Arrival receive(HttpSocket& socket, boost::asio::mutable_buffer target);
+void note_arrivals(HttpSocket::Plain& socket);
+Arrival receive(HttpSocket::Plain& socket, boost::asio::mutable_buffer target);
 
 }  // namespace graftd

@@ -2,25 +2,19 @@
 
 #include "core/characters.hpp"
 #include "net/http/rules.hpp"
-#include "net/name_lookup.hpp"
+#include "net/http/wire.hpp"
 
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/error.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <chrono>
-#include <cstring>
-#include <fcntl.h>
 #include <memory>
-#include <netinet/tcp.h>
 #include <optional>
-#include <poll.h>
 #include <stdexcept>
-#include <sys/socket.h>
-#include <unistd.h>
 #include <utility>
 
 namespace graftd {
@@ -31,84 +25,20 @@ namespace http = boost::beast::http;
 using Clock = std::chrono::steady_clock;
 using Parser = http::response_parser<http::string_body>;
 
-std::string reason(int error) { return std::strerror(error); }  // NOLINT(concurrency-mt-unsafe)
-
 HttpFailure not_sent(std::string message) { return {false, std::move(message)}; }
 
 HttpFailure maybe_handled(std::string message) { return {true, std::move(message)}; }
 
-// Waits until the socket is ready; false at the deadline.
-bool wait_for(int socket, short events, Clock::time_point deadline) {
-  for (;;) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
-    pollfd entry{.fd = socket, .events = events, .revents = 0};
-    const int wait_ms = static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 1 << 30));
-    const int ready = ::poll(&entry, 1, wait_ms);
-    if (ready > 0) {
-      return true;
-    }
-    if (ready == 0) {
-      return false;
-    }
-    if (errno != EINTR) {
-      return true;  // the call that follows says what is wrong
-    }
-  }
-}
-
-// Returns an errno, 0 when the socket is connected.
-int connect_socket(int socket, const addrinfo& address, Clock::time_point deadline) {
-  if (::connect(socket, address.ai_addr, address.ai_addrlen) == 0) {
-    return 0;
-  }
-  if (errno != EINPROGRESS) {
-    return errno;
-  }
-  if (!wait_for(socket, POLLOUT, deadline)) {
-    return ETIMEDOUT;
-  }
-  int error = 0;
-  socklen_t size = sizeof(error);
-  ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
-  return error;
-}
-
-boost::system::result<int, HttpFailure> open_connection(const HostPort& endpoint,
-                                                        Duration timeout) {
-  const std::string where = "cannot connect to " + to_string(endpoint) + ": ";
-  const Clock::time_point deadline = Clock::now() + timeout;
-  const auto addresses = look_up(endpoint.host, endpoint.port, timeout);
-  if (!addresses) {
-    return not_sent(where + addresses.error().message);
-  }
-  int error = ENOENT;
-  for (const addrinfo* address = addresses->get(); address != nullptr; address = address->ai_next) {
-    const int socket = ::socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    error = socket < 0 ? errno : connect_socket(socket, *address, deadline);
-    if (socket >= 0 && error == 0) {
-      const int on = 1;
-      ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-      return {boost::system::in_place_value, socket};
-    }
-    if (socket >= 0) {
-      ::close(socket);
-    }
-  }
-  return not_sent(where + (error == ETIMEDOUT ? "no answer in time" : reason(error)));
-}
-
-// An idle connection has nothing to read: if it has, the other side has closed it, or talks when
-// it was not asked.
-bool is_stale(int socket) {
-  pollfd entry{.fd = socket, .events = POLLIN, .revents = 0};
-  return ::poll(&entry, 1, 0) != 0;
-}
-
-std::string request_text(const HttpRequest& request, const HostPort& endpoint) {
+std::string request_text(const HttpRequest& request,
+                         const HostPort& endpoint,
+                         const std::string& token) {
   std::string text =
       request.method + " " + request.target + " HTTP/1.1\r\nHost: " + to_string(endpoint) + "\r\n";
   for (const auto& [name, value] : request.headers) {
     text += name + ": " + value + "\r\n";
+  }
+  if (!token.empty() && request.header("authorization") == nullptr) {
+    text += "Authorization: Bearer " + token + "\r\n";
   }
   const bool carries_body =
       request.method == "POST" || request.method == "PUT" || request.method == "PATCH";
@@ -128,28 +58,6 @@ bool has_line_break(const HttpRequest& request) {
          });
 }
 
-// Nothing when all of it is with the kernel.
-std::optional<HttpFailure> send_all(int socket, std::string_view text, Clock::time_point deadline) {
-  bool sent_some = false;
-  while (!text.empty()) {
-    const ssize_t size = ::send(socket, text.data(), text.size(), MSG_NOSIGNAL);
-    if (size > 0) {
-      sent_some = true;
-      text.remove_prefix(static_cast<std::size_t>(size));
-      continue;
-    }
-    const int error = errno;
-    if (error == EAGAIN || error == EINTR) {
-      if (wait_for(socket, POLLOUT, deadline)) {
-        continue;
-      }
-      return HttpFailure{sent_some, "the request could not be sent in time"};
-    }
-    return HttpFailure{sent_some, "sending the request failed: " + reason(error)};
-  }
-  return std::nullopt;
-}
-
 HttpResponse to_response(Parser& parser) {
   HttpResponse response;
   auto& message = parser.get();
@@ -165,8 +73,8 @@ HttpResponse to_response(Parser& parser) {
 // Reads one answer off the socket, through interim ones (1xx).
 class AnswerReader {
  public:
-  AnswerReader(int socket, bool head_only, const HttpClientLimits& limits)
-      : socket_(socket), head_only_(head_only), limits_(limits) {
+  AnswerReader(HttpWire& wire, bool head_only, const HttpClientLimits& limits)
+      : wire_(wire), head_only_(head_only), limits_(limits) {
     begin();
   }
 
@@ -182,10 +90,7 @@ class AnswerReader {
         begin();
         continue;
       }
-      if (!wait_for(socket_, POLLIN, deadline)) {
-        return maybe_handled("no answer in time");
-      }
-      if (std::optional<HttpFailure> failure = receive()) {
+      if (std::optional<HttpFailure> failure = receive(deadline, "no answer in time")) {
         return failure;
       }
     }
@@ -193,6 +98,8 @@ class AnswerReader {
 
   std::optional<HttpFailure> follow(Duration silence_max, const HttpConnection::Take& take) {
     parser_->body_limit(boost::none);
+    const std::string silent =
+        "nothing came for " + std::to_string(silence_max / std::chrono::seconds(1)) + " s";
     for (;;) {
       if (std::optional<HttpFailure> failure = parse()) {
         return failure;
@@ -204,11 +111,7 @@ class AnswerReader {
       if (is_enough || parser_->is_done()) {
         return std::nullopt;
       }
-      if (!wait_for(socket_, POLLIN, Clock::now() + silence_max)) {
-        return maybe_handled("nothing came for " +
-                             std::to_string(silence_max / std::chrono::seconds(1)) + " s");
-      }
-      if (std::optional<HttpFailure> failure = receive()) {
+      if (std::optional<HttpFailure> failure = receive(Clock::now() + silence_max, silent)) {
         return failure;
       }
     }
@@ -227,19 +130,19 @@ class AnswerReader {
     parser_->skip(head_only_);
   }
 
-  std::optional<HttpFailure> receive() {
+  std::optional<HttpFailure> receive(Clock::time_point deadline, std::string_view too_late) {
     std::array<char, 16384> bytes{};
-    const ssize_t size = ::recv(socket_, bytes.data(), bytes.size(), 0);
-    if (size > 0) {
-      pending_.append(bytes.data(), static_cast<std::size_t>(size));
+    const Transfer got = wire_.receive(bytes, deadline);
+    if (!got.error) {
+      pending_.append(bytes.data(), got.size);
       return std::nullopt;
     }
-    if (size < 0) {
-      const int error = errno;
-      if (error == EAGAIN || error == EINTR) {
-        return std::nullopt;
-      }
-      return maybe_handled("the connection broke before the answer was here: " + reason(error));
+    if (got.error == boost::asio::error::would_block) {
+      return maybe_handled(std::string(too_late));
+    }
+    if (got.error != boost::asio::error::eof) {
+      return wire_.refusal().value_or(
+          maybe_handled("the connection broke before the answer was here: " + got.error.message()));
     }
     ended_ = true;
     boost::system::error_code ec;
@@ -270,7 +173,7 @@ class AnswerReader {
     return std::nullopt;
   }
 
-  int socket_;
+  HttpWire& wire_;
   bool head_only_;
   const HttpClientLimits& limits_;
   std::unique_ptr<Parser> parser_;
@@ -287,49 +190,32 @@ void throw_exception_from_error(const HttpFailure& failure,
 
 HttpConnection::HttpConnection(const HostPort& endpoint,
                                Duration connect_timeout,
-                               HttpClientLimits limits)
-    : endpoint_(endpoint), connect_timeout_(connect_timeout), limits_(limits) {}
+                               HttpClientLimits limits,
+                               HttpCredentials credentials)
+    : endpoint_(endpoint),
+      connect_timeout_(connect_timeout),
+      limits_(limits),
+      credentials_(std::move(credentials)) {}
 
-HttpConnection::~HttpConnection() { close(); }
+HttpConnection::~HttpConnection() = default;
+HttpConnection::HttpConnection(HttpConnection&& other) noexcept = default;
+HttpConnection& HttpConnection::operator=(HttpConnection&& other) noexcept = default;
 
-HttpConnection::HttpConnection(HttpConnection&& other) noexcept
-    : endpoint_(std::move(other.endpoint_)),
-      connect_timeout_(other.connect_timeout_),
-      limits_(other.limits_),
-      socket_(std::exchange(other.socket_, -1)) {}
-
-HttpConnection& HttpConnection::operator=(HttpConnection&& other) noexcept {
-  if (this != &other) {
-    close();
-    endpoint_ = std::move(other.endpoint_);
-    connect_timeout_ = other.connect_timeout_;
-    limits_ = other.limits_;
-    socket_ = std::exchange(other.socket_, -1);
-  }
-  return *this;
-}
-
-void HttpConnection::close() {
-  if (socket_ >= 0) {
-    ::close(std::exchange(socket_, -1));
-  }
-}
+void HttpConnection::close() { wire_.reset(); }
 
 std::optional<HttpFailure> HttpConnection::prepare(const HttpRequest& request) {
   if (has_line_break(request)) {
     return not_sent("the request has a line break or a space where none may be");
   }
-  if (socket_ >= 0 && is_stale(socket_)) {
+  if (wire_ && !wire_->is_stale()) {
+    return std::nullopt;
+  }
+  wire_ = std::make_unique<HttpWire>();
+  std::optional<HttpFailure> failure = wire_->open(endpoint_, connect_timeout_, credentials_);
+  if (failure) {
     close();
   }
-  if (socket_ < 0) {
-    boost::system::result<int, HttpFailure> opened = open_connection(endpoint_, connect_timeout_);
-    if (!opened) {
-      return opened.error();
-    }
-    socket_ = *opened;
-  }
-  return std::nullopt;
+  return failure;
 }
 
 boost::system::result<HttpResponse, HttpFailure> HttpConnection::follow(const HttpRequest& request,
@@ -339,8 +225,9 @@ boost::system::result<HttpResponse, HttpFailure> HttpConnection::follow(const Ht
   if (failure) {
     return *std::move(failure);
   }
-  AnswerReader answer(socket_, false, limits_);
-  failure = send_all(socket_, request_text(request, endpoint_), Clock::now() + silence_max);
+  AnswerReader answer(*wire_, false, limits_);
+  failure = wire_->send_all(request_text(request, endpoint_, credentials_.token),
+                            Clock::now() + silence_max);
   if (!failure) {
     failure = answer.follow(silence_max, take);
   }
@@ -358,14 +245,14 @@ boost::system::result<HttpResponse, HttpFailure> HttpConnection::call(const Http
     return *std::move(unfit);
   }
   const Clock::time_point deadline = Clock::now() + timeout;
-  const std::string text = request_text(request, endpoint_);
-  AnswerReader answer(socket_, request.method == "HEAD", limits_);
-  std::optional<HttpFailure> failure = send_all(socket_, text, deadline);
+  const std::string text = request_text(request, endpoint_, credentials_.token);
+  AnswerReader answer(*wire_, request.method == "HEAD", limits_);
+  std::optional<HttpFailure> failure = wire_->send_all(text, deadline);
   // A server that refuses a request early may have answered before it had all of it.
   std::optional<HttpFailure> silence = answer.read(failure ? Clock::now() : deadline);
   if (silence) {
     close();
-    HttpFailure& told = failure ? *failure : *silence;
+    HttpFailure& told = failure && !silence->lasts ? *failure : *silence;
     told.message = to_string(endpoint_) + ": " + told.message;
     return std::move(told);
   }

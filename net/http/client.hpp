@@ -8,16 +8,21 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace graftd {
 
+class Certificates;
+class HttpWire;
+
 struct HttpFailure {
   // False: the request surely did not reach the server. True: it may have been carried out.
   bool maybe_handled = false;
   std::string message;  // a sentence: what, and why
+  bool lasts = false;   // until somebody changes a certificate or a flag
 };
 
 // Makes boost::system::result<T, HttpFailure>::value() throw std::runtime_error with the message.
@@ -29,12 +34,21 @@ struct HttpClientLimits {
   std::size_t body_bytes_max = 64 << 20;
 };
 
+struct HttpCredentials {
+  std::shared_ptr<Certificates> certificates{};  // null: no TLS
+  std::string token{};                           // for requests without a header "authorization"
+  bool falls_back = false;                       // a server that speaks no TLS is asked without
+};
+
 // One blocking keep-alive connection, for command line tools and background threads; not for the
 // loop thread. One thread at a time. It connects at the first call and again whenever the server
 // has closed in between, and never sends a request twice.
 class HttpConnection {
  public:
-  HttpConnection(const HostPort& endpoint, Duration connect_timeout, HttpClientLimits limits = {});
+  HttpConnection(const HostPort& endpoint,
+                 Duration connect_timeout,
+                 HttpClientLimits limits = {},
+                 HttpCredentials credentials = {});
   ~HttpConnection();
   HttpConnection(HttpConnection&& other) noexcept;
   HttpConnection& operator=(HttpConnection&& other) noexcept;
@@ -65,7 +79,8 @@ class HttpConnection {
   HostPort endpoint_;
   Duration connect_timeout_;
   HttpClientLimits limits_;
-  int socket_ = -1;
+  HttpCredentials credentials_;
+  std::unique_ptr<HttpWire> wire_;  // null: not connected
 };
 
 }  // namespace graftd

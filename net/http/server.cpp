@@ -30,12 +30,6 @@ HttpClock::duration sweep_interval_of(const HttpServerOptions& options) {
       shortest / 8, std::chrono::milliseconds(1), std::chrono::milliseconds(250));
 }
 
-std::string address_text(const tcp::endpoint& endpoint) {
-  const std::string host = endpoint.address().to_string();
-  const std::string port = std::to_string(endpoint.port());
-  return endpoint.address().is_v6() ? "[" + host + "]:" + port : host + ":" + port;
-}
-
 [[noreturn]] void throw_cannot_listen(const std::string& host,
                                       std::uint16_t port,
                                       boost::system::error_code ec) {
@@ -77,14 +71,14 @@ std::vector<typename Set::value_type> all_of(const Set& set) {
 }
 
 // Best effort, since nobody waits for this connection: what the kernel takes at once.
-void turn_away(HttpSocket& socket, const HttpHeaders& common) {
+void turn_away(HttpSocket::Plain& socket, const HttpHeaders& common) {
   const HttpResponse response = busy_error("too many connections; try again later");
   std::string text;
   write_answer_head(text, response, common, {.close = true, .http10 = false});
   text += response.body;
   boost::system::error_code ignored;
   socket.write_some(boost::asio::buffer(text), ignored);
-  socket.shutdown(HttpSocket::shutdown_send, ignored);
+  socket.shutdown(tcp::socket::shutdown_send, ignored);
 }
 
 }  // namespace
@@ -147,12 +141,12 @@ void HttpServer::State::listen_beside(State& first) {
 void HttpServer::State::accept_next() {
   acceptor.async_accept(
       loop.get_executor(),
-      [self = shared_from_this()](boost::system::error_code ec, HttpSocket socket) {
+      [self = shared_from_this()](boost::system::error_code ec, HttpSocket::Plain socket) {
         self->on_accept(ec, std::move(socket));
       });
 }
 
-void HttpServer::State::on_accept(boost::system::error_code ec, HttpSocket socket) {
+void HttpServer::State::on_accept(boost::system::error_code ec, HttpSocket::Plain socket) {
   if (!acceptor.is_open()) {
     return;
   }
@@ -178,7 +172,7 @@ void HttpServer::State::on_accept(boost::system::error_code ec, HttpSocket socke
   accept_next();
 }
 
-void HttpServer::State::welcome(HttpSocket socket) {
+void HttpServer::State::welcome(HttpSocket::Plain socket) {
   boost::system::error_code ec;
   const tcp::endpoint remote = socket.remote_endpoint(ec);
   if (ec) {
@@ -191,10 +185,11 @@ void HttpServer::State::welcome(HttpSocket socket) {
     load->refusals.add(
         std::to_string(options.connections_max) + " connections are open, and no more are taken",
         options.say);
-    return turn_away(socket, options.answer_headers);
+    // To say it in TLS would cost what a full server has not.
+    return options.certificates ? void() : turn_away(socket, options.answer_headers);
   }
   const auto session = std::make_shared<HttpSession>(
-      shared_from_this(), std::move(socket), address_text(remote), is_guest);
+      shared_from_this(), HttpSocket(std::move(socket)), address_text(remote), is_guest);
   sessions.insert(session);
   if (is_guest) {
     guests.push_back(session);

@@ -20,6 +20,7 @@ class io_context;
 
 namespace graftd {
 
+class Certificates;
 class WebSocket;
 class HttpTenant;
 struct HttpTakeover;
@@ -97,6 +98,11 @@ struct HttpServerOptions {
   std::function<std::optional<HttpResponse>(const HttpRequest& head)> admit;
 
   WebSocketOptions websocket;
+
+  // Null: no TLS. The handshake is within header_timeout.
+  std::shared_ptr<Certificates> certificates;
+  // Also of who speaks no TLS, not of who only hangs up; from any thread that serves. May be empty.
+  std::function<void(const std::string& remote, const std::string& why)> on_refused_handshake;
 };
 
 // What counts towards the limits. Servers on one port have it in common; each of them may go over

@@ -27,8 +27,8 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
   void listen(const std::string& host, std::uint16_t port);
   void listen_beside(State& first);
   void accept_next();
-  void on_accept(boost::system::error_code ec, HttpSocket socket);
-  void welcome(HttpSocket socket);
+  void on_accept(boost::system::error_code ec, HttpSocket::Plain socket);
+  void welcome(HttpSocket::Plain socket);
   // Ends the connection that has asked nothing for longest. False: none is idle for long.
   bool end_an_idle_one();
   bool has_room_for_guest();

@@ -1,6 +1,7 @@
 #include "net/http/session.hpp"
 
 #include "net/http/server_state.hpp"
+#include "net/tls/certificates.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -61,10 +62,39 @@ HttpSession::HttpSession(std::shared_ptr<HttpServer::State> state,
       buffer_(state_->options.header_bytes_max) {}
 
 void HttpSession::start() {
-  note_arrivals(socket_);
+  note_arrivals(socket_.next_layer());
   expire_in(state_->options.header_timeout);
   request_deadline_ = HttpClock::now() + state_->options.request_timeout;
-  read();
+  if (!state_->options.certificates) {
+    return read();
+  }
+  socket_.shake_hands(state_->options.certificates,
+                      TlsRole::server,
+                      {},
+                      [self = shared_from_this()](const Handshake& it) { self->on_handshake(it); });
+}
+
+void HttpSession::on_handshake(const Handshake& handshake) {
+  const HttpServerOptions& options = state_->options;
+  if (phase_ == Phase::closed || handshake.end == Handshake::End::broken) {
+    return close();
+  }
+  const bool is_plain = handshake.end == Handshake::End::plain;
+  if (handshake.end == Handshake::End::secured ||
+      (is_plain && options.certificates->tolerates_plain())) {
+    certified_ = handshake.certified;
+    return read();
+  }
+  if (options.on_refused_handshake) {
+    options.on_refused_handshake(remote_, handshake.why);
+  }
+  if (!is_plain) {
+    return linger();
+  }
+  refuse(json_error(400,
+                    "tls_required",
+                    "this port speaks TLS only: give graftd -certs DIR, a folder of `graftd cert "
+                    "new`, and other programs https:// and the ca.crt in it"));
 }
 
 // Answers all requests that are here and can be answered at once, then reads on.
@@ -146,6 +176,10 @@ void HttpSession::on_head(HttpHead&& head) {
   head_ = std::move(head);
   head_.request.remote = remote_;
   close_after_ = is_guest_ || !head_.keep_alive;
+  if (certified_) {
+    head_.request.certified = certified_;
+    close_after_ = close_after_ || socket_.tls()->is_outdated();  // to be judged anew
+  }
   if (is_busy()) {
     return refuse_busy();
   }
@@ -311,7 +345,8 @@ void HttpSession::go_on_as_http2() {
       {.socket = std::move(socket_),
        .received = {static_cast<const char*>(buffer_.data().data()), buffer_.size()},
        .remote = remote_,
-       .place = std::move(slot_)});
+       .place = std::move(slot_),
+       .certified = certified_});
   state_->forget(self);
 }
 

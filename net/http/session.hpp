@@ -112,6 +112,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
     closed,
   };
 
+  void on_handshake(const Handshake& handshake);
   void serve();
   bool take_head();
   bool skip_blank_line();
@@ -162,6 +163,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   std::unique_ptr<ConnectionSlot> slot_;
   HttpSocket socket_;
   std::string remote_;
+  std::shared_ptr<const Certified> certified_;
   const bool is_guest_;
 
   Phase phase_ = Phase::header;

@@ -215,7 +215,7 @@ void HttpSession::go_on(std::uint64_t number, HttpPiece piece) {
 // Closing a socket with unread input resets it, and the client may lose the answer (RFC 9112 §9.6).
 void HttpSession::linger() {
   boost::system::error_code ignored;
-  socket_.shutdown(HttpSocket::shutdown_send, ignored);
+  socket_.shutdown(HttpSocket::Plain::shutdown_send, ignored);
   phase_ = Phase::lingering;
   expire_in(linger_time);
   request_deadline_ = HttpClock::now() + state_->options.request_timeout;

@@ -20,7 +20,8 @@ void HttpSession::read() {
     return;
   }
   reading_ = true;
-  if (awaits_request() && ++state_->awaited % HttpServer::State::sample_every == 0) {
+  if (awaits_request() && ++state_->awaited % HttpServer::State::sample_every == 0 &&
+      (socket_.tls() == nullptr || !socket_.tls()->has_input())) {
     return sample_wait();
   }
   socket_.async_read_some(
@@ -37,8 +38,8 @@ bool HttpSession::awaits_request() const {
 }
 
 void HttpSession::sample_wait() {
-  socket_.async_wait(
-      HttpSocket::wait_read,
+  socket_.next_layer().async_wait(
+      HttpSocket::Plain::wait_read,
       boost::asio::bind_allocator(
           read_memory_.allocator(),
           [self = shared_from_this()](boost::system::error_code ec) { self->on_sample(ec); }));
@@ -48,14 +49,21 @@ void HttpSession::on_sample(boost::system::error_code ec) {
   if (ec || !awaits_request()) {
     return on_read(ec, 0);
   }
-  const Arrival arrival = receive(socket_, read_target());
+  TlsSession* const tls = socket_.tls();
+  const std::span<char> sealed = tls != nullptr ? tls->space() : std::span<char>();
+  const Arrival arrival =
+      receive(socket_.next_layer(),
+              tls != nullptr ? boost::asio::buffer(sealed.data(), sealed.size()) : read_target());
   if (arrival.error == boost::asio::error::would_block) {
     return sample_wait();
   }
   if (!arrival.error) {
     state_->waited = arrival.waited;
   }
-  on_read(arrival.error, arrival.size);
+  if (tls != nullptr) {
+    tls->filled(arrival.size);  // for the next read
+  }
+  on_read(arrival.error, tls != nullptr ? 0 : arrival.size);
 }
 
 boost::asio::mutable_buffer HttpSession::read_target() {

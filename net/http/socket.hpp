@@ -1,5 +1,7 @@
 #pragma once
 
+#include "net/tls/socket.hpp"
+
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/basic_stream_socket.hpp>
 #include <boost/asio/basic_waitable_timer.hpp>
@@ -13,7 +15,7 @@ namespace graftd {
 // Bound to io_context's own executor: the default one costs an indirect call and a reference count
 // for every operation.
 using HttpExecutor = boost::asio::io_context::executor_type;
-using HttpSocket = boost::asio::basic_stream_socket<boost::asio::ip::tcp, HttpExecutor>;
+using HttpSocket = TlsSocket<HttpExecutor>;
 using HttpAcceptor = boost::asio::basic_socket_acceptor<boost::asio::ip::tcp, HttpExecutor>;
 using HttpClock = std::chrono::steady_clock;
 using HttpTimer =

@@ -38,6 +38,12 @@ Upgrade to_beast(const HttpRequest& request) {
 
 }  // namespace
 
+// Beast finds it by its name. Both ends have said goodbye by then, so TLS need not.
+template <class Handler>
+void async_teardown(beast::role_type role, HttpSocket& socket, Handler&& handler) {
+  websocket::async_teardown(role, socket.next_layer(), std::forward<Handler>(handler));
+}
+
 struct WebSocket::Session : std::enable_shared_from_this<Session> {
   struct Outgoing {
     std::string text;

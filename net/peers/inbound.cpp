@@ -1,6 +1,7 @@
 #include "net/peers/inbound.hpp"
 
 #include "core/raft/message.hpp"
+#include "net/tls/certificates.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -29,7 +30,8 @@ InboundLink::InboundLink(tcp::socket socket, Identity own, const PeerLimits& lim
       timer_(socket.get_executor()),
       stream_(std::make_shared<PeerStream>(std::move(socket), limits)) {}
 
-void InboundLink::start(InboundHandlers handlers) {
+void InboundLink::start(InboundHandlers handlers,
+                        const std::shared_ptr<Certificates>& certificates) {
   handlers_ = std::move(handlers);
   timer_.expires_after(limits_.greeting_timeout);
   timer_.async_wait([self = shared_from_this()](const error_code& error) {
@@ -37,6 +39,26 @@ void InboundLink::start(InboundHandlers handlers) {
       self->broke("no greeting came in time");
     }
   });
+  if (!certificates) {
+    return listen();
+  }
+  stream_->shake_hands(certificates, TlsRole::called_member, [this, certificates](const auto& it) {
+    took_handshake(it, certificates->tolerates_plain());
+  });
+}
+
+void InboundLink::took_handshake(const Handshake& handshake, bool tolerates_plain) {
+  using End = Handshake::End;
+  if (handshake.end == End::secured || (handshake.end == End::plain && tolerates_plain)) {
+    return listen();
+  }
+  if (handshake.end != End::broken) {
+    handlers_.on_unproven(handshake.why);
+  }
+  broke(handshake.why);
+}
+
+void InboundLink::listen() {
   stream_->start({
       .on_frame = [this](std::string_view payload) { took_frame(payload); },
       .on_written = [this] { pump(); },
@@ -77,6 +99,10 @@ void InboundLink::took_greeting(std::string_view payload) {
   }
   const auto& greeting = std::get<Greeting>(decoded);
   queue_.speak(common_version(greeting.speaks));
+  if (const std::string doubt = stream_->doubt_of(greeting.node); !doubt.empty()) {
+    handlers_.on_unproven(doubt);
+    return answer({.verdict = Verdict::refused, .refusal = doubt, .node = own_.node});
+  }
   const GreetingAnswer reply = handlers_.on_greeting(greeting);
   if (!reply.accepted()) {
     return answer(reply);
@@ -148,8 +174,14 @@ void InboundLink::close() {
 PeerAcceptor::PeerAcceptor(boost::asio::io_context& loop,
                            const Identity& own,
                            const PeerLimits& limits,
+                           std::shared_ptr<Certificates> certificates,
                            AcceptorHandlers handlers)
-    : own_(own), limits_(limits), handlers_(std::move(handlers)), acceptor_(loop), timer_(loop) {}
+    : own_(own),
+      limits_(limits),
+      certificates_(std::move(certificates)),
+      handlers_(std::move(handlers)),
+      acceptor_(loop),
+      timer_(loop) {}
 
 void PeerAcceptor::listen(const std::string& host, std::uint16_t port) {
   try {
@@ -197,9 +229,11 @@ void PeerAcceptor::accepted(tcp::socket socket) {
     silent_.front()->close();
     silent_.pop_front();
   }
+  error_code ignored;
+  const tcp::endpoint remote = socket.remote_endpoint(ignored);
   const auto link = std::make_shared<InboundLink>(std::move(socket), own_, limits_);
   silent_.push_back(link);
-  link->start({
+  InboundHandlers handlers{
       .on_greeting = [this](const Greeting& greeting) { return answer(greeting); },
       .on_accepted = [this](InboundLink& from) { admit(from); },
       .on_message =
@@ -210,7 +244,14 @@ void PeerAcceptor::accepted(tcp::socket socket) {
       .on_drop = [this](const Message& message,
                         const std::string& why) { handlers_.on_drop(message, why); },
       .on_broken = [this](InboundLink& from, const std::string& why) { broke(from, why); },
-  });
+      .on_unproven =
+          [this, remote](const std::string& why) {
+            if (handlers_.on_unproven) {
+              handlers_.on_unproven(address_text(remote), why);
+            }
+          },
+  };
+  link->start(std::move(handlers), certificates_);
 }
 
 GreetingAnswer PeerAcceptor::answer(const Greeting& greeting) {

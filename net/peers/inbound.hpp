@@ -32,6 +32,7 @@ struct InboundHandlers {
   std::function<void(const AddressBook&)> on_news;
   std::function<void(const Message&, std::string why)> on_drop;
   std::function<void(InboundLink&, std::string why)> on_broken;
+  std::function<void(const std::string& why)> on_unproven;
 };
 
 // A stream that another server opened, to receive on. It must greet first and in time. To a peer
@@ -40,7 +41,7 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
  public:
   InboundLink(boost::asio::ip::tcp::socket socket, Identity own, const PeerLimits& limits);
 
-  void start(InboundHandlers handlers);
+  void start(InboundHandlers handlers, const std::shared_ptr<Certificates>& certificates);
   void send(Message message);
   // An answer with news of addresses, as a frame.
   void tell(std::string news);
@@ -56,6 +57,8 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
  private:
   enum class State : std::uint8_t { silent, refused, accepted, closed };
 
+  void took_handshake(const Handshake& handshake, bool tolerates_plain);
+  void listen();
   void took_frame(std::string_view payload);
   void took_greeting(std::string_view payload);
   void answer(const GreetingAnswer& answer);
@@ -86,6 +89,7 @@ struct AcceptorHandlers {
   std::function<void(const NodeId& peer, std::string why)> on_down;
   std::function<void(const NodeId& peer, std::string why)> on_refused;
   std::function<std::shared_ptr<PeerTraffic>(const NodeId& peer)> traffic_with;
+  std::function<void(const std::string& remote, const std::string& why)> on_unproven;  // or empty
 };
 
 // The peer port: one inbound link for each server that greets properly, the newest.
@@ -94,6 +98,7 @@ class PeerAcceptor : public std::enable_shared_from_this<PeerAcceptor> {
   PeerAcceptor(boost::asio::io_context& loop,
                const Identity& own,
                const PeerLimits& limits,
+               std::shared_ptr<Certificates> certificates,
                AcceptorHandlers handlers);
 
   // Throws std::runtime_error with a sentence when the address cannot be used.
@@ -124,6 +129,7 @@ class PeerAcceptor : public std::enable_shared_from_this<PeerAcceptor> {
 
   Identity own_;
   PeerLimits limits_;
+  std::shared_ptr<Certificates> certificates_;
   AcceptorHandlers handlers_;
   Configuration configuration_;
   bool closed_ = false;

@@ -34,16 +34,19 @@ std::string_view name_of(PeerLinkState state) {
 PeerNetwork::State::State(boost::asio::io_context& loop_used,
                           Identity identity,
                           PeerLimits bounds,
-                          PeerCallbacks to_tell)
+                          PeerCallbacks to_tell,
+                          std::shared_ptr<Certificates> shown)
     : loop(loop_used),
       own(std::move(identity)),
       limits(bounds),
       callbacks(std::move(to_tell)),
+      certificates(std::move(shown)),
       fault_timer(loop_used) {
   acceptor = std::make_shared<PeerAcceptor>(
       loop,
       own,
       limits,
+      certificates,
       AcceptorHandlers{
           .on_message = [this](Message message,
                                DirectoryId from) { receive(std::move(message), from); },
@@ -61,6 +64,7 @@ PeerNetwork::State::State(boost::asio::io_context& loop_used,
                 tell_trouble(peer, PeerLinkState::refused, why);
               },
           .traffic_with = [this](const NodeId& peer) { return traffic_with(peer); },
+          .on_unproven = callbacks.on_refused_handshake,
       });
   addresses = own_addresses(own);
   faults.set_listeners({
@@ -121,6 +125,7 @@ std::shared_ptr<OutboundLink> PeerNetwork::State::make_outbound(const NodeId& pe
       own,
       peer,
       limits,
+      certificates,
       OutboundHandlers{
           .on_message =
               [this, peer](Message message, DirectoryId from) {
@@ -285,8 +290,10 @@ void PeerNetwork::State::close() {
 PeerNetwork::PeerNetwork(boost::asio::io_context& loop,
                          Identity own,
                          PeerLimits limits,
-                         PeerCallbacks callbacks)
-    : state_(std::make_shared<State>(loop, std::move(own), limits, std::move(callbacks))) {}
+                         PeerCallbacks callbacks,
+                         std::shared_ptr<Certificates> certificates)
+    : state_(std::make_shared<State>(
+          loop, std::move(own), limits, std::move(callbacks), std::move(certificates))) {}
 
 PeerNetwork::~PeerNetwork() { close(); }
 

@@ -22,6 +22,8 @@ class io_context;
 
 namespace graftd {
 
+class Certificates;
+
 enum class PeerLinkState : std::uint8_t {
   up,           // the peer opened its stream to this server
   down,         // the stream that the peer sent on broke: a hint that it died
@@ -55,18 +57,21 @@ struct PeerCallbacks {
   std::function<void(const ForeignCall&)> on_foreign_call = {};
   // A later start of this directory, or of a copy of it, has taken this server's place.
   std::function<void(const std::string& why)> on_superseded = {};
+  // Somebody called who showed no certificate of the member that it wanted to be.
+  std::function<void(const std::string& remote, const std::string& why)> on_refused_handshake = {};
 };
 
 // The streams between this server and its peers, on one loop thread. It dials every member of the
 // configuration to send, and accepts the streams that the others dial to receive. Messages may be
 // lost, delayed and, with a link fault, duplicated; between two breaks of a stream they keep their
-// order.
+// order. With certificates both ends of a stream prove their ids, wherever they are.
 class PeerNetwork {
  public:
   PeerNetwork(boost::asio::io_context& loop,
               Identity own,
               PeerLimits limits,
-              PeerCallbacks callbacks);
+              PeerCallbacks callbacks,
+              std::shared_ptr<Certificates> certificates = nullptr);
   // Closes; handlers that Asio still holds find nothing to do.
   ~PeerNetwork();
   PeerNetwork(const PeerNetwork&) = delete;

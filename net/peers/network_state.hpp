@@ -22,7 +22,8 @@ struct PeerNetwork::State : std::enable_shared_from_this<PeerNetwork::State> {
   State(boost::asio::io_context& loop_used,
         Identity identity,
         PeerLimits bounds,
-        PeerCallbacks told);
+        PeerCallbacks told,
+        std::shared_ptr<Certificates> shown);
 
   void set_configuration(const Configuration& next);
   void let_go_of_members();
@@ -56,6 +57,7 @@ struct PeerNetwork::State : std::enable_shared_from_this<PeerNetwork::State> {
   Identity own;
   PeerLimits limits;
   PeerCallbacks callbacks;
+  std::shared_ptr<Certificates> certificates;  // null: no TLS
   bool closed = false;
 
   std::shared_ptr<PeerAcceptor> acceptor;

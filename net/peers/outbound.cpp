@@ -4,6 +4,7 @@
 #include "core/host_port.hpp"
 #include "core/raft/message.hpp"
 #include "net/peers/greeting.hpp"
+#include "net/tls/certificates.hpp"
 
 #include <boost/asio/connect.hpp>
 
@@ -25,11 +26,13 @@ OutboundLink::OutboundLink(boost::asio::io_context& loop,
                            const Identity& own,
                            NodeId peer,
                            const PeerLimits& limits,
+                           std::shared_ptr<Certificates> certificates,
                            OutboundHandlers handlers)
     : loop_(loop),
       own_(own),
       peer_(std::move(peer)),
       limits_(limits),
+      certificates_(std::move(certificates)),
       handlers_(std::move(handlers)),
       queue_(limits.queue_messages_max, limits.queue_bytes_max),
       timer_(loop),
@@ -162,14 +165,34 @@ void OutboundLink::connect(const Results& endpoints) {
                                if (error) {
                                  return self->fail(error.message());
                                }
-                               self->greet();
+                               self->shake_hands();
                              });
+}
+
+void OutboundLink::shake_hands() {
+  stream_ = std::make_shared<PeerStream>(std::exchange(socket_, tcp::socket(loop_)), limits_);
+  stream_->count_for(handlers_.traffic);
+  if (!certificates_ || falls_back_) {
+    return greet();
+  }
+  stream_->shake_hands(
+      certificates_, TlsRole::calling_member, [this](const Handshake& it) { took_handshake(it); });
+}
+
+void OutboundLink::took_handshake(const Handshake& handshake) {
+  const auto self = shared_from_this();  // a handler may let this link go
+  if (handshake.end == Handshake::End::secured) {
+    return greet();
+  }
+  if (handshake.end == Handshake::End::plain && certificates_->tolerates_plain()) {
+    falls_back_ = true;
+    return dial();
+  }
+  fail(handshake.why, handshake.end == Handshake::End::refused);
 }
 
 void OutboundLink::greet() {
   state_ = State::greeting;
-  stream_ = std::make_shared<PeerStream>(std::exchange(socket_, tcp::socket(loop_)), limits_);
-  stream_->count_for(handlers_.traffic);
   stream_->start({
       .on_frame = [this](std::string_view payload) { took_frame(payload); },
       .on_written = [this] { pump(); },
@@ -210,6 +233,14 @@ void OutboundLink::took_answer(std::string_view payload) {
   if (!answer) {
     return fail("what answered is no peer of graftd");
   }
+  // Another member may be at this address now, and say so in its own name; no more than that.
+  std::string doubt = stream_->doubt_of(answer->node);
+  if (doubt.empty() && (answer->accepted() || answer->verdict == Verdict::superseded)) {
+    doubt = stream_->doubt_of(peer_);
+  }
+  if (!doubt.empty()) {
+    return fail(doubt, true);
+  }
   if (answer->speaks < wire_version_with_starts) {
     if (queue_.version() >= wire_version_with_starts) {  // it refuses whatever it does not know
       greet_in_ = answer->speaks;
@@ -232,6 +263,7 @@ void OutboundLink::took_answer(std::string_view payload) {
   }
   peer_directory_ = answer->directory;
   state_ = State::up;
+  falls_back_ = false;
   up_since_ = Clock::now();
   linked_to_ = address();
   tried_ = 0;
@@ -290,6 +322,7 @@ void OutboundLink::fail(std::string why, bool refused) {
 void OutboundLink::redial_later() {
   stop_attempt();
   greet_in_ = wire_version;
+  falls_back_ = false;
   state_ = State::waiting;
   redial_delay_ = std::clamp(redial_delay_ * 2, limits_.redial_min, limits_.redial_max);
   const Duration jitter = random_.between(Duration::zero(), redial_delay_ / 2);

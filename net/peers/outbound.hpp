@@ -46,6 +46,7 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
                const Identity& own,
                NodeId peer,
                const PeerLimits& limits,
+               std::shared_ptr<Certificates> certificates,
                OutboundHandlers handlers);
 
   // Dials the first, and after each failure the next. Another directory or first address than
@@ -80,6 +81,8 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   void dial();
   void resolve();
   void connect(const Results& endpoints);
+  void shake_hands();
+  void took_handshake(const Handshake& handshake);
   void greet();
   void took_frame(std::string_view payload);
   void took_answer(std::string_view payload);
@@ -96,6 +99,7 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   Identity own_;
   NodeId peer_;
   PeerLimits limits_;
+  std::shared_ptr<Certificates> certificates_;
   OutboundHandlers handlers_;
   std::vector<std::string> addresses_;
   std::size_t tried_ = 0;       // of them, since the last link
@@ -106,6 +110,7 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
 
   State state_ = State::waiting;
   bool finishing_ = false;
+  bool falls_back_ = false;  // to plain frames, until this attempt has come to something
   std::uint8_t greet_in_ = wire_version;  // the next time
   std::uint64_t attempt_ = 0;             // handlers of an older one count for nothing
   Duration redial_delay_{};

@@ -94,7 +94,29 @@ void tune_peer_socket(tcp::socket& socket, Duration silence_max) {
 
 PeerStream::PeerStream(tcp::socket socket, const PeerLimits& limits)
     : socket_(std::move(socket)), decoder_(greeting_bytes_max) {
-  tune_peer_socket(socket_, limits.silence_max);
+  tune_peer_socket(socket_.next_layer(), limits.silence_max);
+}
+
+void PeerStream::shake_hands(std::shared_ptr<Certificates> certificates,
+                             TlsRole role,
+                             std::function<void(const Handshake&)> done) {
+  socket_.shake_hands(std::move(certificates),
+                      role,
+                      {},
+                      [self = shared_from_this(), done = std::move(done)](const Handshake& it) {
+                        ensure((it.end == Handshake::End::secured) == (it.certified != nullptr),
+                               "only members with a name pass the handshake");
+                        self->certified_ = it.certified;
+                        if (!self->closed_) {
+                          done(it);
+                        }
+                      });
+}
+
+std::string PeerStream::doubt_of(const NodeId& claimed) const {
+  return !certified_ || certified_->name == claimed.text
+             ? ""
+             : "the certificate of " + certified_->name + " cannot speak as " + claimed.text;
 }
 
 void PeerStream::start(PeerStreamHandlers handlers) {
@@ -162,6 +184,9 @@ void PeerStream::took_bytes(std::size_t bytes) {
 }
 
 void PeerStream::broke(std::string why) {
+  if (socket_.tls() != nullptr && !socket_.tls()->late_refusal().empty()) {
+    why = socket_.tls()->late_refusal();
+  }
   close();
   handlers_.on_broken(std::move(why));
 }

@@ -3,6 +3,7 @@
 #include "core/raft/message.hpp"
 #include "net/peers/figures.hpp"
 #include "net/peers/frame.hpp"
+#include "net/tls/socket.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 
@@ -28,6 +29,14 @@ class PeerStream : public std::enable_shared_from_this<PeerStream> {
  public:
   PeerStream(boost::asio::ip::tcp::socket socket, const PeerLimits& limits);
 
+  // Before start(). `done` is never called after close().
+  void shake_hands(std::shared_ptr<Certificates> certificates,
+                   TlsRole role,
+                   std::function<void(const Handshake&)> done);
+
+  // Why the other end cannot be this member; empty when it is, and without TLS.
+  std::string doubt_of(const NodeId& claimed) const;
+
   // Until set_payload_bytes_max says otherwise, frames may only be as long as a greeting.
   void start(PeerStreamHandlers handlers);
 
@@ -48,7 +57,8 @@ class PeerStream : public std::enable_shared_from_this<PeerStream> {
   void took_bytes(std::size_t bytes);
   void broke(std::string why);
 
-  boost::asio::ip::tcp::socket socket_;
+  TlsSocket<boost::asio::any_io_executor> socket_;
+  std::shared_ptr<const Certified> certified_;
   PeerStreamHandlers handlers_;
   FrameDecoder decoder_;
   std::string outgoing_;

@@ -76,7 +76,7 @@ TEST_CASE("who is asked by HTTP may be named as browsers do") {
                  {"http://a:1//", "has a path"},
                  {"a:1//", "has a path"},
                  {"a:1/path/", "has a path"},
-                 {"https://a:1", "is a URL"}},
+                 {"ftp://a:1", "is a URL"}},
                 read_endpoint);
 }
 

@@ -8,6 +8,7 @@ import random
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -91,9 +92,23 @@ class Answer:
             return ""
 
 
-def request(port, method, path, body=None, timeout=8.0, headers=None):
+def tls_context(folder):
+    """Of a client that has this folder for -certs."""
+    context = ssl.create_default_context(cafile=os.path.join(folder, "ca.crt"))
+    if os.path.exists(os.path.join(folder, "tls.crt")):
+        context.load_cert_chain(os.path.join(folder, "tls.crt"), os.path.join(folder, "tls.key"))
+    return context
+
+
+def http_connection(port, timeout, tls):
+    if tls:
+        return http.client.HTTPSConnection("127.0.0.1", port, timeout=timeout, context=tls)
+    return http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
+
+
+def request(port, method, path, body=None, timeout=8.0, headers=None, tls=None):
     """One request on a connection of its own; OSError when there is no answer."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
+    connection = http_connection(port, timeout, tls)
     try:
         connection.request(method, path, body, headers or {})
         response = connection.getresponse()
@@ -107,8 +122,8 @@ def request(port, method, path, body=None, timeout=8.0, headers=None):
 class Connection:
     """Keep-alive, for many requests to one node."""
 
-    def __init__(self, port):
-        self.http = http.client.HTTPConnection("127.0.0.1", port, timeout=8.0)
+    def __init__(self, port, tls=None):
+        self.http = http_connection(port, 8.0, tls)
 
     def get(self, path):
         self.http.request("GET", path)
@@ -135,7 +150,8 @@ class Node:
 
     def command(self, *extra):
         return [self.program, "node", "-id", self.id, "-haddr", f"127.0.0.1:{self.http_port}",
-                "-raddr", f"127.0.0.1:{self.raft_port}", "-chaos", *extra, self.directory]
+                "-raddr", f"127.0.0.1:{self.raft_port}", "-chaos",
+                *self.cluster.credentials(self.id), *extra, self.directory]
 
     def start(self, *extra, stdout=None, stderr=None, restore_signals=True):
         self.starts += 1
@@ -167,11 +183,12 @@ class Node:
         return self.process.wait(timeout)
 
     def ask(self, method, path, body=None, timeout=8.0, headers=None):
-        return request(self.http_port, method, path, body, timeout, headers)
+        return request(self.http_port, method, path, body, timeout, headers, self.cluster.tls())
 
     def client(self, *arguments):
         """Asks this node alone."""
-        return run_client("-endpoints", f"127.0.0.1:{self.http_port}", *arguments)
+        return run_client("-endpoints", f"127.0.0.1:{self.http_port}", *self.cluster.credentials(),
+                          *arguments)
 
     def put(self, key, value, timeout=8.0):
         return self.ask("POST", f"/key?timeout={int(timeout * 1000)}ms",
@@ -194,12 +211,32 @@ class Node:
 
 
 class Cluster:
-    """Nodes in a temporary directory; a context manager that ends and removes all of it."""
+    """Nodes in a temporary directory; a context manager that ends and removes all of it.
 
-    def __init__(self, size=3, flags=()):
+    Those of a secure one have certificates, and are asked with that of "admin".
+    """
+
+    def __init__(self, size=3, flags=(), secure=False):
         self.directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.flags = list(flags)
         self.nodes = [Node(self, number) for number in range(size)]
+        self.secure = secure
+        if secure:
+            self.make_certificates()
+
+    def make_certificates(self):
+        run_graftd("cert", "new", self.certs(), *(node.id for node in self.nodes), "-client", "admin",
+                   "-server", "vizor").check_returncode()
+
+    def certs(self, name=""):
+        """The folder of a node, of "admin", "vizor" or "anybody"; without a name that of all."""
+        return os.path.join(self.directory, "certs", name)
+
+    def credentials(self, name="admin"):
+        return ["-certs", self.certs(name)] if self.secure else []
+
+    def tls(self, name="admin"):
+        return tls_context(self.certs(name)) if self.secure else None
 
     def __enter__(self):
         return self
@@ -275,7 +312,7 @@ class Cluster:
         return ",".join(f"127.0.0.1:{node.http_port}" for node in self.nodes)
 
     def client(self, *arguments, stdin=b""):
-        return run_client("-endpoints", self.endpoints(), *arguments, stdin=stdin)
+        return run_client("-endpoints", self.endpoints(), *self.credentials(), *arguments, stdin=stdin)
 
 
 class SmallDisk:
@@ -335,7 +372,8 @@ def start_graftd(*arguments):
 
 
 def chaos(node, *words):
-    return run_graftd("chaos", *words, "-on", f"node:{node.id}@127.0.0.1:{node.http_port}")
+    return run_graftd("chaos", *words, "-on", f"node:{node.id}@127.0.0.1:{node.http_port}",
+                      *node.cluster.credentials())
 
 
 def serial(case):
@@ -347,11 +385,12 @@ def serial(case):
 class Vizor:
     """The page's server on a free port; a context manager."""
 
-    def __init__(self, directory, *words, stdin=subprocess.DEVNULL):
+    def __init__(self, directory, *words, stdin=subprocess.DEVNULL, tls=None):
         self.words = words or ("serve",)
         self.stdin = stdin
         self.port = Ports.take()
-        self.url = f"http://127.0.0.1:{self.port}"
+        self.tls = tls
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.port}"
         self.errors = os.path.join(directory, "vizor.err")
 
     def __enter__(self):
@@ -373,9 +412,9 @@ class Vizor:
 
     def answers(self):
         try:
-            return request(self.port, "GET", "/").status == 200
+            return request(self.port, "GET", "/", tls=self.tls).status == 200
         except OSError:
             return False
 
     def ask(self, path):
-        return json.loads(request(self.port, "GET", path).body)
+        return json.loads(request(self.port, "GET", path, tls=self.tls).body)

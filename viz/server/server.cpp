@@ -38,6 +38,7 @@ HttpServerOptions http_options(const VizorOptions& options) {
     return path == "/livez" || path == "/metrics" || path == "/api/status";
   };
   http.say = options.say;
+  http.certificates = options.certificates;
   if (leave_files_free(http, options.files_max)) {
     options.say(few_connections_sentence(http, options.files_max));
   }

@@ -29,6 +29,7 @@ namespace graftd::viz {
 struct VizorOptions {
   std::string host = "0.0.0.0";
   std::uint16_t port = 8090;
+  std::shared_ptr<Certificates> certificates;  // null: no TLS
   // Serve the page from here instead of the files that were compiled in.
   std::string assets_directory;
   // Names with a dot under which browsers may reach this vizor (net/http/guard.hpp).

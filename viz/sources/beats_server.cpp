@@ -1,5 +1,6 @@
 #include "viz/sources/beats_server.hpp"
 
+#include "net/tls/socket.hpp"
 #include "viz/sources/beats_reader.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -29,6 +30,7 @@ constexpr std::chrono::milliseconds accept_again(100);
 // Agents give up after 30 s without an answer; 3 s is what the protocol's other servers do.
 constexpr std::chrono::seconds sign_of_life_every(3);
 constexpr std::int64_t silent_s_max = 60;
+constexpr std::int64_t handshake_s_max = 6;
 constexpr std::chrono::milliseconds room_again(50);
 // Answers that the agent does not read.
 constexpr std::size_t outgoing_bytes_max = 64 << 10;
@@ -44,7 +46,7 @@ class BeatsSession : public std::enable_shared_from_this<BeatsSession> {
                SourceWorld world,
                std::function<void(const std::string&)> on_end);
 
-  void start();
+  void start(const std::shared_ptr<Certificates>& certificates);
   void stop();
 
  private:
@@ -59,7 +61,7 @@ class BeatsSession : public std::enable_shared_from_this<BeatsSession> {
   void watch();
   void end(const std::string& why);
 
-  tcp::socket socket_;
+  TlsSocket<boost::asio::any_io_executor> socket_;
   boost::asio::steady_timer timer_;        // silence, and signs of life
   boost::asio::steady_timer retry_timer_;  // no room at vizor
   SourceWorld world_;
@@ -85,9 +87,21 @@ BeatsSession::BeatsSession(tcp::socket socket,
       world_(std::move(world)),
       on_end_(std::move(on_end)) {}
 
-void BeatsSession::start() {
-  read();
+void BeatsSession::start(const std::shared_ptr<Certificates>& certificates) {
   watch();
+  if (!certificates) {
+    return read();
+  }
+  silent_s_ = silent_s_max - handshake_s_max;
+  const auto shaken = [self = shared_from_this(), certificates](const Handshake& it) {
+    using End = Handshake::End;
+    if (it.end == End::secured || (it.end == End::plain && certificates->tolerates_plain())) {
+      self->silent_s_ = 0;
+      return self->read();
+    }
+    self->end(it.end == End::broken ? "" : it.why);
+  };
+  socket_.shake_hands(certificates, TlsRole::closed_server, {}, shaken);
 }
 
 void BeatsSession::stop() {
@@ -296,7 +310,7 @@ struct BeatsServer::State : std::enable_shared_from_this<State> {
           }
         });
     sessions.emplace(id, session);
-    session->start();
+    session->start(options.certificates);
   }
 
   void close(std::uint64_t id, const std::string& name, const std::string& why) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/host_port.hpp"
+#include "net/tls/certificates.hpp"
 #include "viz/sources/source.hpp"
 
 #include <cstddef>
@@ -17,6 +18,8 @@ struct BeatsOptions {
   HostPort address;  // of an interface; port 0 takes a free one
   // The next one is closed at once.
   std::size_t connections_max = 32;
+  // Null: no TLS. Else agents have to show a certificate, since the protocol has no passwords.
+  std::shared_ptr<Certificates> certificates{};
 };
 
 // Takes documents from Beats agents, so that they need no Logstash between them and vizor. A window

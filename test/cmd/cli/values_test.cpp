@@ -105,7 +105,7 @@ TEST_CASE("an address may be a port, or come from a browser") {
   CHECK(parse_host_port("-x", "http://a", 11000) == HostPort{"a", 11000});
   CHECK(refused_address("99999") == "-x: \"99999\" is no port from 1 to 65535");
   CHECK(refused_address(":0") == "-x: \":0\" is no port from 1 to 65535");
-  CHECK(refused_address("https://a").find("TLS") != std::string::npos);
+  CHECK(refused_address("ftp://a").find("URL") != std::string::npos);
   CHECK(refused_address(":").find("has no host") != std::string::npos);
 }
 

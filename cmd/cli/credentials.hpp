@@ -1,0 +1,45 @@
+#pragma once
+
+#include "net/http/client.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+// What this process shows to whom it calls. It is one party, so that is said once, at its start.
+namespace graftd {
+
+// The flags -certs, -token and -token-file.
+struct CredentialWords {
+  std::string certs;
+  std::string token;
+  std::string token_file;
+};
+
+constexpr const char* certs_help = "speak TLS, with this folder of `graftd cert new`";
+constexpr const char* token_help =
+    "show this token to nodes; others on this machine can read a command line, and not "
+    "GRAFTD_TOKEN";
+constexpr const char* token_file_help = "show the token in this file to nodes";
+
+// That of -token, else of -token-file, else `inherited`, the one of the environment; empty: none.
+// Throws BadUsage, which never quotes it.
+std::string token_of(const CredentialWords& words, const std::optional<std::string>& inherited);
+
+// Null for no folder. Warns on standard error in the name of `speaker`; throws std::runtime_error.
+std::shared_ptr<Certificates> client_certificates(const std::string& folder,
+                                                  const std::string& speaker);
+
+// Throws BadUsage when an address in `text` asks for TLS, and there is no folder.
+void require_certs_for(std::string_view flag, std::string_view text, const std::string& folder);
+
+// From any thread. What is empty stays as it is: vizor runs commands in its own name.
+void use_credentials(HttpCredentials credentials);
+HttpCredentials own_credentials();
+
+HttpConnection connection_to_node(const HostPort& node, Duration connect_timeout);
+// Never with the token, and with TLS only when the URL says so.
+HttpCredentials credentials_for_vizor(std::string_view url);
+
+}  // namespace graftd

@@ -1,0 +1,33 @@
+#include "cmd/vizor/certs.hpp"
+
+#include "cmd/cli/arguments.hpp"
+#include "net/tls/certificates.hpp"
+
+#include <CLI/CLI.hpp>
+
+namespace graftd {
+
+void declare_credentials(CLI::App& app, CredentialWords& words) {
+  app.add_option("--certs", words.certs, certs_help)->type_name("DIR");
+  app.add_option("--token", words.token, token_help)->type_name("TOKEN");
+  app.add_option("--token-file", words.token_file, token_file_help)->type_name("FILE");
+}
+
+void take_credentials(const CredentialWords& words,
+                      bool tolerates_plain,
+                      viz::VizorOptions& options) {
+  if (!words.certs.empty()) {
+    options.certificates =
+        std::make_shared<Certificates>(CertificatesOptions{.folder = words.certs,
+                                                           .serves = true,
+                                                           .tolerates_plain = tolerates_plain,
+                                                           .tell = options.say,
+                                                           .warn = options.say});
+  }
+  if (options.beats) {
+    options.beats->certificates = options.certificates;
+  }
+  use_credentials({options.certificates, token_of(words, process_environment("GRAFTD_TOKEN"))});
+}
+
+}  // namespace graftd
