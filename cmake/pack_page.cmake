@@ -21,7 +21,7 @@ string(
          "mayLoadEarlier|journal|replay|flight|earliest|unreadable|askedAt|trunk|arrows|passes|folded|"
          "copySelected|scrolledTo|chunks|socket|attempt|receive|draw|tree|answers|payloads|below|"
          "marks|moment|refetching|generation|refetch|resized|branches|effects|describe|"
-         "density|counted|bars|scene|announced|places|tell|jump|want|since|look|commits|modules|messages|"
+         "density|counted|bars|scene|announced|places|tell|jump|want|since|commits|modules|messages|"
          "hashOf|remember|model|sent|lives|notable|columnPx|playing|nearest|keyframes|negate|legend|"
          "radius|routine|renew|field|sentence|factor|lead|meta|hide|limit|more|where|report|rest|peers|begin|old|aliveAt)$")
 

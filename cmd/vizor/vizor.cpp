@@ -7,11 +7,13 @@
 #include "cmd/cli/values.hpp"
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/certs.hpp"
+#include "cmd/vizor/engine_socket.hpp"
 #include "cmd/vizor/explain.hpp"
 #include "cmd/vizor/own_nodes.hpp"
 #include "cmd/vizor/page_commands.hpp"
 #include "cmd/vizor/recorded.hpp"
 #include "cmd/vizor/tail_targets.hpp"
+#include "cmd/vizor/token.hpp"
 
 #include <CLI/CLI.hpp>
 #include <boost/asio/io_context.hpp>
@@ -51,6 +53,7 @@ constexpr const char* examples =
 struct Words {
   std::string address = std::to_string(port_default);
   bool insecure = false;
+  std::string tokens;
   std::string assets;
   std::string store;
   std::string store_mb = "2048";
@@ -76,6 +79,11 @@ void declare(CLI::App& app, Words& words) {
   app.add_flag("--insecure",
                words.insecure,
                "this network is trusted: serve other machines without encryption");
+  app.add_option("--tokens",
+                 words.tokens,
+                 "let in only who has a token of this file, which `graftd vizor token` writes "
+                 "(default with -certs: vizor-tokens in that folder)")
+      ->type_name("FILE");
   app.add_option("--assets", words.assets, "serve the page from this directory; for developing it");
   app.add_option("--host",
                  words.hosts,
@@ -109,11 +117,11 @@ void declare(CLI::App& app, Words& words) {
   app.add_option("--compare",
                  words.compare,
                  "with replay: lay this recorded run beside it (graftd vizor compare)");
-  app.add_flag(
-      "--allow-chaos",
-      words.allow_chaos,
-      "let the page kill, pause, cut and delay nodes and write keys; with an -addr on this "
-      "machine only");
+  app.add_flag("--allow-chaos",
+               words.allow_chaos,
+               "let the page kill, pause, cut and delay nodes and write keys; with -certs, or an "
+               "-addr on this "
+               "machine only");
   app.add_option("--nodes",
                  words.nodes,
                  "with -allow-chaos: the nodes that the page may command, as HOST:PORT,... "
@@ -146,33 +154,6 @@ void load(viz::VizorServer& server,
               << figures.unreadable_first;
   }
   std::cout << "\n";
-}
-
-bool is_socket(const std::string& path) {
-  std::error_code ignored;
-  return std::filesystem::is_socket(path, ignored);
-}
-
-// Where the engine listens when the flag does not say it.
-std::string find_engine(const Environment& environment) {
-  constexpr std::string_view scheme = "unix://";
-  const std::string host = environment("DOCKER_HOST").value_or("");
-  if (host.starts_with(scheme)) {
-    return host.substr(scheme.size());
-  }
-  if (!host.empty()) {
-    throw BadUsage("-docker: DOCKER_HOST is \"" + host +
-                   "\", and vizor follows engines on Unix sockets only; give -docker=SOCKET");
-  }
-  const std::string usual = "/var/run/docker.sock";
-  for (const std::string& path : {usual,
-                                  environment("XDG_RUNTIME_DIR").value_or("") + "/docker.sock",
-                                  std::string("/run/podman/podman.sock")}) {
-    if (is_socket(path)) {
-      return path;
-    }
-  }
-  return usual;
 }
 
 // A flag whose value may be left out, from the command line or the environment.
@@ -245,6 +226,17 @@ void read_compare(const Words& words, VizorCommand& command) {
   command.compare = words.compare;
 }
 
+void read_access(const Words& words, viz::VizorOptions& options) {
+  const std::filesystem::path certs = words.credentials.certs;
+  const bool beside_certs = words.tokens.empty() && !certs.empty();
+  options.token_file = beside_certs ? (certs / "vizor-tokens").string() : words.tokens;
+  if (options.beats && !words.tokens.empty() && certs.empty() && !words.insecure) {
+    throw BadUsage(
+        "-beats: agents cannot show a token; add -certs DIR, so that they show a certificate, or "
+        "-insecure to leave their port open");
+  }
+}
+
 void read_chaos(const Words& words, VizorCommand& command) {
   if (!words.allow_chaos) {
     if (!words.nodes.empty()) {
@@ -255,12 +247,13 @@ void read_chaos(const Words& words, VizorCommand& command) {
   if (!command.replay.empty()) {
     throw BadUsage("-allow-chaos: a recorded run has no nodes that could be told anything");
   }
-  if (!is_this_machine(command.options.host)) {
-    throw BadUsage("-allow-chaos: whoever reaches " +
-                   to_string(HostPort{command.options.host, command.options.port}) +
-                   " could kill nodes and write keys; listen on this machine only: add -addr "
-                   "127.0.0.1:" +
-                   std::to_string(command.options.port));
+  if (!is_this_machine(command.options.host) && words.credentials.certs.empty()) {
+    throw BadUsage(
+        "-allow-chaos: whoever reaches " +
+        to_string(HostPort{command.options.host, command.options.port}) +
+        " could kill nodes and write keys; give -certs, or listen on this machine only: add -addr "
+        "127.0.0.1:" +
+        std::to_string(command.options.port));
   }
   command.options.carry_out = carry_out;
   if (words.nodes.empty()) {
@@ -334,8 +327,9 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
     }
   } else if (parsed.positionals.size() > 1 ||
              (parsed.positionals.size() == 1 && parsed.positionals.front() != "serve")) {
-    throw BadUsage("vizor has the commands serve, replay, explain, check, compare and lessons; \"" +
-                   parsed.positionals.front() + "\" is none");
+    throw BadUsage(
+        "vizor has the commands serve, replay, explain, check, compare, token and lessons; \"" +
+        parsed.positionals.front() + "\" is none");
   }
   require_certs_for("-nodes", words.nodes, words.credentials.certs);
   command.credentials = words.credentials;
@@ -352,6 +346,7 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
     throw BadUsage("-tail: a recorded run stands still; follow files with vizor serve");
   }
   read_ways(words, environment, command.options);
+  read_access(words, command.options);
   read_chaos(words, command);
   return command;
 }
@@ -375,7 +370,8 @@ Manual vizor_manual() {
                         .examples = "graftd vizor replay run.ndjson"},
                        explain_manual(),
                        check_manual(),
-                       compare_manual()}};
+                       compare_manual(),
+                       vizor_token_manual()}};
 }
 
 int vizor_main(std::vector<std::string> arguments) {
@@ -387,6 +383,9 @@ int vizor_main(std::vector<std::string> arguments) {
   }
   if (!arguments.empty() && arguments.front() == "compare") {
     return compare_recorded({arguments.begin() + 1, arguments.end()}, std::cout);
+  }
+  if (!arguments.empty() && arguments.front() == "token") {
+    return change_token({arguments.begin() + 1, arguments.end()}, std::cout);
   }
   open_anew_on_hangup();
   const VizorCommand command = parse_vizor_options(arguments);

@@ -56,7 +56,7 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
           const HttpRequest& request)
       : state(std::move(server)),
         slot(std::move(place)),
-        remote(request.remote),
+        opening(request),
         upgrade(to_beast(request)),
         stream(std::move(socket)),
         buffer(state->options.websocket.message_bytes_max) {}
@@ -73,7 +73,7 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
 
   std::shared_ptr<HttpServer::State> state;
   std::unique_ptr<ConnectionSlot> slot;
-  std::string remote;
+  HttpRequest opening;
   Upgrade upgrade;
   websocket::stream<HttpSocket, false> stream;
   beast::flat_buffer buffer;
@@ -251,6 +251,8 @@ std::size_t WebSocket::buffered() const { return session_->buffered; }
 
 void WebSocket::close() { session_->close(websocket::close_code::going_away); }
 
-const std::string& WebSocket::remote() const { return session_->remote; }
+const std::string& WebSocket::remote() const { return session_->opening.remote; }
+
+const HttpRequest& WebSocket::request() const { return session_->opening; }
 
 }  // namespace graftd

@@ -7,6 +7,8 @@
 
 namespace graftd {
 
+struct HttpRequest;
+
 // One WebSocket connection on the loop thread (RFC 6455, text only, no compression). Whoever gets
 // it from HttpServer::on_websocket owns it; destroying it closes the connection. Handlers are
 // called from the loop, never from within a call made here.
@@ -38,6 +40,8 @@ class WebSocket {
 
   // "ip:port" of the other side.
   const std::string& remote() const;
+  // With which it was opened.
+  const HttpRequest& request() const;
 
  private:
   std::shared_ptr<Session> session_;

@@ -412,7 +412,7 @@ class Vizor:
 
     def answers(self):
         try:
-            return request(self.port, "GET", "/", tls=self.tls).status == 200
+            return request(self.port, "GET", "/livez", tls=self.tls).status == 200
         except OSError:
             return False
 

@@ -174,12 +174,6 @@ void ExplainWorker::run() {
 }
 
 void VizorServer::State::explain(HttpRequest request, const HttpRespond& respond) {
-  if (request.method != "POST") {
-    HttpResponse response =
-        json_error(405, "method_not_allowed", "this path takes POST and nothing else");
-    response.headers.emplace_back("Allow", "POST");
-    return respond(std::move(response));
-  }
   if (explainer == nullptr) {
     explainer = std::make_unique<ExplainWorker>();
   }

@@ -20,17 +20,6 @@ constexpr std::size_t search_bytes_max = 16 << 20;  // per request: some tens of
 constexpr std::uint64_t bins_max = 1000;
 constexpr std::int64_t us_per_s = 1'000'000;
 
-HttpResponse method_not_allowed(std::string_view allowed) {
-  HttpResponse response = json_error(
-      405, "method_not_allowed", "this path takes " + std::string(allowed) + " and nothing else");
-  response.headers.emplace_back("Allow", allowed);
-  return response;
-}
-
-bool is_read(const HttpRequest& request) {
-  return request.method == "GET" || request.method == "HEAD";
-}
-
 // The whole number in the query; `missing` when it is not given, nothing when it is none.
 std::optional<std::uint64_t> query_number(const HttpRequest& request,
                                           std::string_view name,
@@ -74,66 +63,12 @@ HttpResponse answer_of(const Intake& intake) {
   return json_response(200, body + "}");
 }
 
+// Not what is written, which may be a secret.
+std::string audit_words(const CommandLine& line) {
+  return line.front() == "client" ? "client put" : "chaos " + line.at(1) + " -on " + line.back();
+}
+
 }  // namespace
-
-void VizorServer::State::handle(HttpRequest request, HttpRespond respond) {
-  if (request.path == "/log" || request.path == "/ingest") {
-    return ingest(std::move(request), respond);
-  }
-  if (request.path == "/api/command") {
-    return command(request, respond);
-  }
-  if (request.path == "/api/explain") {
-    return explain(std::move(request), respond);
-  }
-  if (request.method == "OPTIONS") {
-    return respond(options_answer("GET, HEAD"));
-  }
-  if (!is_read(request)) {
-    return respond(method_not_allowed("GET, HEAD"));
-  }
-  if (request.path == "/livez") {
-    return respond({.status = 200, .headers = {{"Content-Type", "text/plain"}}, .body = "ok\n"});
-  }
-  if (request.path == "/metrics") {
-    return respond(metrics());
-  }
-  if (request.path.starts_with("/api/")) {
-    return respond(answer_api(request));
-  }
-  respond(assets.answer(request));
-}
-
-HttpResponse VizorServer::State::answer_api(const HttpRequest& request) const {
-  if (request.path == "/api/status") {
-    return status();
-  }
-  if (request.path == "/api/events") {
-    return events(request);
-  }
-  if (request.path == "/api/checks") {
-    return checks();
-  }
-  if (request.path == "/api/story") {
-    return story(request);
-  }
-  if (request.path == "/api/search") {
-    return found(request);
-  }
-  if (request.path == "/api/histogram") {
-    return bins(request);
-  }
-  if (request.path == "/api/compare") {
-    return compared();
-  }
-  if (request.path == "/api/lessons") {
-    return lessons();
-  }
-  return json_error(404,
-                    "not_found",
-                    "there are /api/status, /api/story, /api/events, /api/checks, /api/search, "
-                    "/api/histogram, /api/compare and /api/lessons");
-}
 
 HttpResponse VizorServer::State::status() const {
   const std::int64_t now_us = clock.now_us();
@@ -305,14 +240,14 @@ HttpResponse VizorServer::State::metrics() const {
   out.gauge("graftd_vizor_violations",
             "Safety rules that were seen broken.",
             record.view().violations().size());
+  out.counter("graftd_vizor_denied_total",
+              "Requests without the right that they need.",
+              gate ? gate->refusals() : 0);
   process.add_to(out);
   return std::move(out).answer();
 }
 
 void VizorServer::State::ingest(HttpRequest request, const HttpRespond& respond) {
-  if (request.method != "POST") {
-    return respond(method_not_allowed("POST"));
-  }
   const std::string* encoding = request.header("content-encoding");
   IngestWorker::Job job{.body = std::move(request.body),
                         .encoding = encoding == nullptr ? std::string() : *encoding,
@@ -338,12 +273,9 @@ void VizorServer::State::command(const HttpRequest& request, const HttpRespond& 
                               "-addr on this machine, as 127.0.0.1:8090, to allow them"));
   }
   const std::string* host = request.header("host");
-  if (host == nullptr || !is_local_host(*host, options.hosts)) {
+  if (!gate && (host == nullptr || !is_local_host(*host, options.hosts))) {
     return respond(json_error(
         421, "misdirected_request", "vizor takes commands at 127.0.0.1 and localhost only"));
-  }
-  if (request.method != "POST") {
-    return respond(method_not_allowed("POST"));
   }
   if (classroom != nullptr) {
     return classroom->command(request.body, respond);
@@ -351,6 +283,9 @@ void VizorServer::State::command(const HttpRequest& request, const HttpRespond& 
   CommandOrRefusal read = read_page_command(request.body, record.view(), options.nodes);
   if (auto* refusal = std::get_if<HttpResponse>(&read)) {
     return respond(std::move(*refusal));
+  }
+  if (gate) {
+    gate->tell_allowed(request, audit_words(std::get<CommandLine>(read)));
   }
   const auto answer = [weak = weak_from_this(), respond, &io = loop](CommandOutcome outcome) {
     boost::asio::post(io, [weak, respond, outcome = std::move(outcome)] {

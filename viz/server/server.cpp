@@ -67,8 +67,16 @@ VizorServer::State::State(boost::asio::io_context& io, VizorOptions given)
 
 void VizorServer::State::begin() {
   const std::weak_ptr<State> weak = weak_from_this();
+  if (!options.token_file.empty()) {
+    gate.emplace(options.token_file, options.port, options.say, clock.now_us());
+  }
+  HttpServerOptions http = http_options(options);
+  http.admit = [weak](const HttpRequest& head) {
+    const auto self = weak.lock();
+    return self ? self->admit(head) : busy_error("vizor ends");
+  };
   server = std::make_unique<HttpServer>(
-      loop, http_options(options), [weak](HttpRequest request, HttpRespond respond) {
+      loop, std::move(http), [weak](HttpRequest request, HttpRespond respond) {
         if (const auto self = weak.lock()) {
           self->handle(std::move(request), std::move(respond));
         }
@@ -188,6 +196,9 @@ void VizorServer::State::wake() {
 }
 
 void VizorServer::State::tick() {
+  if (gate && gate->advance(clock.now_us())) {
+    dismiss_pages();
+  }
   record.settle(clock.now_us());
   bool busy = record.unsettled() > 0;
   for (auto& [id, page] : pages) {
@@ -217,6 +228,10 @@ void VizorServer::State::refresh_state(std::int64_t now_us) {
 }
 
 void VizorServer::State::open_page(std::unique_ptr<WebSocket> socket) {
+  const Visitor visitor = visitor_at(*socket);
+  if (!covers(visitor.right, Right::look)) {
+    return;  // revoked during the handshake
+  }
   if (pages.size() >= options.pages_max) {
     socket->send_text("{\"type\":\"error\",\"message\":\"vizor already serves " +
                       std::to_string(options.pages_max) +
@@ -227,9 +242,11 @@ void VizorServer::State::open_page(std::unique_ptr<WebSocket> socket) {
   const std::uint64_t id = ++pages_opened;
   const std::weak_ptr<State> weak = weak_from_this();
   WebSocket& opened = *socket;
-  pages.emplace(id,
-                Page{std::move(socket),
-                     Subscriber(record, run, {takes_commands(), classroom != nullptr, replays})});
+  const Offers offers{.commands = takes_commands() && covers(visitor.right, Right::command),
+                      .lessons = classroom != nullptr,
+                      .recorded = replays,
+                      .logout = gate.has_value()};
+  pages.emplace(id, Page{std::move(socket), Subscriber(record, run, offers), visitor});
   opened.on_close([weak, id] {
     if (const auto self = weak.lock()) {
       self->pages.erase(id);

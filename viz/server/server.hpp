@@ -27,13 +27,15 @@ class io_context;
 namespace graftd::viz {
 
 struct VizorOptions {
-  std::string host = "0.0.0.0";
+  std::string host = "127.0.0.1";
   std::uint16_t port = 8090;
   std::shared_ptr<Certificates> certificates;  // null: no TLS
   // Serve the page from here instead of the files that were compiled in.
   std::string assets_directory;
   // Names with a dot under which browsers may reach this vizor (net/http/guard.hpp).
   std::vector<std::string> hosts;
+  // Who may do what (viz/server/tokens.hpp); empty: everybody everything.
+  std::string token_file;
   JournalLimits journal;
   IngestQueueLimits queue;
   // Pages; the next one is told so and closed.

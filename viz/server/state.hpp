@@ -8,6 +8,7 @@
 #include "viz/server/assets.hpp"
 #include "viz/server/classroom.hpp"
 #include "viz/server/explain.hpp"
+#include "viz/server/gate.hpp"
 #include "viz/server/ingest_worker.hpp"
 #include "viz/server/page_commands.hpp"
 #include "viz/server/server.hpp"
@@ -47,6 +48,7 @@ class Clock {
 struct Page {
   std::unique_ptr<WebSocket> socket;
   Subscriber subscriber;
+  Visitor visitor;
   bool writing = false;
 };
 
@@ -60,9 +62,15 @@ struct VizorServer::State : std::enable_shared_from_this<State> {
   // Sockets, worker and timer end; what is still posted finds nothing to do.
   void end();
 
-  // ---- requests (routes.cpp) ----
+  // ---- who may (login.cpp) ----
+  std::optional<HttpResponse> admit(const HttpRequest& head);
+  HttpResponse log_in(const HttpRequest& request);
+  HttpResponse log_out(const HttpRequest& request);
+  Visitor visitor_at(const WebSocket& socket) const;
+  void dismiss_pages();
+
+  // ---- requests (route_table.cpp, routes.cpp) ----
   void handle(HttpRequest request, HttpRespond respond);
-  HttpResponse answer_api(const HttpRequest& request) const;
   HttpResponse status() const;
   HttpResponse checks() const;
   HttpResponse story(const HttpRequest& request) const;
@@ -104,6 +112,7 @@ struct VizorServer::State : std::enable_shared_from_this<State> {
   std::string run;  // names this record: pages notice that vizor was started anew
   Assets assets;
   Record record;
+  std::optional<Gate> gate;  // nothing: everybody may do everything
   std::unique_ptr<HttpServer> server;
   std::unique_ptr<IngestWorker> worker;
   std::unique_ptr<ExplainWorker> explainer;  // null until somebody drops logs

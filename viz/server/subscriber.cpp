@@ -126,6 +126,7 @@ std::string Subscriber::welcome(const Start& start) const {
   append_label(out, "from", start.from);
   out += offers_.commands ? ",\"commands\":true" : "";
   out += offers_.lessons ? ",\"lessons\":true" : "";
+  out += offers_.logout ? ",\"logout\":true" : "";
   out += offers_.recorded ? ",\"recorded\":true" : "";
   out += ",\"keyframe\":" + start.keyframe;
   return out + "}";

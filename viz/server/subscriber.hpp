@@ -16,6 +16,7 @@ struct Offers {
   bool commands = false;  // to nodes
   bool lessons = false;
   bool recorded = false;  // a run that is over
+  bool logout = false;
 };
 
 // One page's place in the record, and what to tell it next. There is no queue: when the page has

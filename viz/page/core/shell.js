@@ -2,6 +2,7 @@
 // vizor, and the keys.
 
 import { keysFromNow } from "./keys.js";
+import { login } from "./login.js";
 import { connectionOf } from "./net.js";
 import { Story } from "./story.js";
 
@@ -13,7 +14,7 @@ export const keys = keysFromNow();
 export const story = new Story();
 
 /** Who hears what vizor tells. @type {Hearer[]} */
-const hearers = [story];
+const hearers = [story, login];
 /** The record of events, once an expert's view needs one: vizor goes on where it stands. */
 const record = { run: () => "", after: () => -1 };
 

@@ -1,0 +1,12 @@
+#pragma once
+
+#include "cmd/cli/arguments.hpp"
+
+#include <string>
+
+namespace graftd {
+
+// Where the engine of containers listens when -docker does not say it. Throws BadUsage.
+std::string find_engine(const Environment& environment);
+
+}  // namespace graftd

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// vizor's own tokens: it has to let people in when the cluster that it shows is down. Their file
+// has a line "NAME RIGHT SHA256" for each. A secret is 128 random bits, which no speed of guessing
+// finds; a slow hash would only let strangers keep vizor busy.
+
+namespace graftd::viz {
+
+// What a token has, and a route needs.
+enum class Right : std::uint8_t { none, send, look, command };
+
+std::string_view name_of(Right right);
+// Of those that a token can have.
+std::optional<Right> read_right(std::string_view name);
+// Who commands may look. Sending is apart from both.
+bool covers(Right held, Right needed);
+
+struct Token {
+  std::string name;
+  Right right = Right::none;
+  std::string hash;
+};
+
+bool is_token_name(std::string_view name);
+std::string line_of(const Token& token);
+
+struct TokenList {
+  std::vector<Token> tokens;
+  // Of the first line that is neither a token nor a comment; 0: none. The others still count.
+  std::size_t unreadable_line = 0;
+};
+
+TokenList read_tokens(const std::string& text);
+// Nothing when it cannot be read, or is no plain file of at most 1 MiB.
+std::optional<std::string> read_token_file(const std::string& path);
+
+}  // namespace graftd::viz
