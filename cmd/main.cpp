@@ -1,4 +1,5 @@
 #include "cmd/correction.hpp"
+#include "cmd/quoting.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <algorithm>
@@ -111,8 +112,9 @@ int refuse(const std::string& speaker,
            const std::vector<std::string>& words) {
   const Manual graftd = graftd_manual();
   const std::string lack = lack_in(graftd, words);
-  std::cerr << speaker << ": " << (lack.empty() ? complaint : lack)
-            << "\nTry: " << corrected_line(graftd, words).value_or(line_for_help(graftd, words))
+  std::cerr << speaker << ": " << with_logins_hidden(lack.empty() ? complaint : lack) << "\nTry: "
+            << with_logins_hidden(
+                   corrected_line(graftd, words).value_or(line_for_help(graftd, words)))
             << "\n";
   return exit_usage;
 }
@@ -140,7 +142,7 @@ int run(const Subcommand& subcommand, const std::vector<std::string>& arguments)
   } catch (const BadUsage& error) {
     return refuse(speaker, error.what() + origin_in_environment(error.what(), arguments), words);
   } catch (const std::exception& error) {
-    std::cerr << speaker << ": " << error.what() << "\n";
+    std::cerr << speaker << ": " << with_logins_hidden(error.what()) << "\n";
     return exit_failure;
   }
 }

@@ -3,6 +3,7 @@
 #include "cmd/subcommands.hpp"
 #include "core/duration.hpp"
 #include "core/event/line.hpp"
+#include "net/url_login.hpp"
 
 #include <boost/json.hpp>
 
@@ -49,7 +50,8 @@ std::string to_event_line(const FaultNews& news, std::int64_t now_ms) {
   return text + event.substr(1) + "}";
 }
 
-HttpAsk vizor_ask(const std::string& url, const std::string& line) {
+HttpAsk vizor_ask(const std::string& given, const std::string& line) {
+  const std::string url = without_login(given);
   constexpr std::uint16_t port_default = 8090;
   const std::size_t scheme_end = url.find("://");
   const std::size_t host_begin = scheme_end == std::string::npos ? 0 : scheme_end + 3;
@@ -63,7 +65,7 @@ HttpAsk vizor_ask(const std::string& url, const std::string& line) {
           .to = std::get<HostPort>(vizor),
           .target = path.empty() || path == "/" ? "/log" : path,
           .body = line,
-          .vizor = url};
+          .vizor = given};
 }
 
 void tell_vizor(Host& host, const std::string& url, const std::string& line, std::ostream& err) {
@@ -72,7 +74,7 @@ void tell_vizor(Host& host, const std::string& url, const std::string& line, std
   }
   const HttpReply reply = host.http(vizor_ask(url, line));
   if (reply.status < 200 || reply.status > 299) {
-    err << "graftd chaos: vizor at " << url << " was not told"
+    err << "graftd chaos: vizor at " << without_login(url) << " was not told"
         << (reply.status == 0 ? ": " + reply.body : ", it answers " + std::to_string(reply.status))
         << "; the page will not show this fault\n";
   }

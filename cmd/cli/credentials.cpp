@@ -2,6 +2,7 @@
 
 #include "cmd/subcommands.hpp"
 #include "net/tls/certificates.hpp"
+#include "net/url_login.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -85,7 +86,8 @@ HttpConnection connection_to_node(const HostPort& node, Duration connect_timeout
 }
 
 HttpCredentials credentials_for_vizor(std::string_view url) {
-  return {.certificates = url.starts_with("https://") ? own_credentials().certificates : nullptr};
+  return {.certificates = url.starts_with("https://") ? own_credentials().certificates : nullptr,
+          .token = token_in_url(url)};
 }
 
 }  // namespace graftd

@@ -39,7 +39,7 @@ void use_credentials(HttpCredentials credentials);
 HttpCredentials own_credentials();
 
 HttpConnection connection_to_node(const HostPort& node, Duration connect_timeout);
-// Never with the token, and with TLS only when the URL says so.
+// With TLS and a token only as the URL says; never with the token for nodes.
 HttpCredentials credentials_for_vizor(std::string_view url);
 
 }  // namespace graftd

@@ -5,6 +5,7 @@
 #include "cmd/client/options.hpp"
 #include "cmd/client/verbs.hpp"
 #include "cmd/subcommands.hpp"
+#include "net/url_login.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -119,7 +120,7 @@ int run_client(const std::vector<std::string>& arguments,
   const int exit_code = run_verb(*verb, run);
   if (const std::uint64_t lost = events.finish(vizor_timeout); lost > 0) {
     streams.err << "graftd client: " << lost << " events did not reach vizor at "
-                << options.vizor_url << "; it cannot check these operations\n";
+                << without_login(options.vizor_url) << "; it cannot check these operations\n";
   }
   return exit_code;
 }

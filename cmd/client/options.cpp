@@ -6,6 +6,7 @@
 #include "cmd/client/verbs.hpp"
 #include "cmd/flag_habits.hpp"
 #include "cmd/subcommands.hpp"
+#include "net/url_login.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -204,8 +205,9 @@ CredentialWords parse_credentials(const Words& words) {
 }
 
 std::string parse_vizor(const std::string& url) {
-  if (!url.empty() && !std::holds_alternative<HostPort>(read_endpoint(url))) {
-    throw BadUsage("-vizor: \"" + url + "\" is no address of a vizor, as http://127.0.0.1:8090");
+  if (!url.empty() && !std::holds_alternative<HostPort>(read_endpoint(without_login(url)))) {
+    throw BadUsage("-vizor: \"" + without_login(url) +
+                   "\" is no address of a vizor, as http://127.0.0.1:8090");
   }
   return url;
 }

@@ -5,9 +5,11 @@
 #include "cmd/node/http.hpp"
 #include "core/host_port.hpp"
 #include "core/json_text.hpp"
+#include "net/events/sinks.hpp"
 #include "net/http/client.hpp"
 #include "net/http/open_files.hpp"
 #include "net/tls/certificates.hpp"
+#include "net/url_login.hpp"
 
 #include <algorithm>
 #include <array>
@@ -65,17 +67,20 @@ Finding judge_file(const std::string& path) {
 
 // A node does without it.
 Finding judge_vizor(const std::string& url) {
-  const auto read = read_endpoint(url);
+  const auto read = read_endpoint(without_login(url));
   HttpConnection connection(
       std::get<HostPort>(read), vizor_answer_max, {}, credentials_for_vizor(url));
-  const auto answer = connection.call({.method = "GET", .target = "/"}, vizor_answer_max);
+  const auto answer = connection.call({.method = "GET", .target = "/ingest"}, vizor_answer_max);
   if (!answer) {
     return {Grade::warning,
             "-vizor: " + answer.error().message +
                 "; until a vizor runs there, no page shows this "
                 "node"};
   }
-  return {Grade::ok, url + " answers"};
+  if (answer->status == 401 || answer->status == 403) {
+    return {Grade::warning, "-vizor: " + std::string(vizor_wants_token)};
+  }
+  return {Grade::ok, without_login(url) + " answers"};
 }
 
 constexpr std::array<std::string_view, 3> grades = {"ok", "warning", "error"};

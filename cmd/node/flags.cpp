@@ -38,7 +38,9 @@ constexpr std::array<NodeFlag, 21> flags = {{
      "speak TLS on both ports, with this node's folder of `graftd cert new`; with -insecure also "
      "serve and call those who speak none"},
     {"join-timeout", "TIME", "how long to try to become a member (default 20s)"},
-    {"vizor", "URL", "send events to this vizor: http://host:8090"},
+    {"vizor",
+     "URL",
+     "send events to this vizor: http://host:8090, or https://NAME:TOKEN@host:8090"},
     {"events",
      "FILE",
      "write events to this file, or to standard output: -; SIGHUP opens the file anew (default: no "

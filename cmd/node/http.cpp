@@ -9,6 +9,7 @@
 #include "net/grpc/connection.hpp"
 #include "net/http/node_mark.hpp"
 #include "net/http/open_files.hpp"
+#include "net/url_login.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -59,7 +60,7 @@ ApiFacts facts_of(const NodeOptions& options) {
                        {"heartbeat", milliseconds_text(core.heartbeat_interval)},
                        {"trace", std::string(name_of(core.trace))},
                        {"chaos", options.chaos ? "on" : "off"},
-                       {"vizor", options.vizor_url}}};
+                       {"vizor", without_login(options.vizor_url)}}};
 }
 
 WallInstant wall_now() {

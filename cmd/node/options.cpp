@@ -7,6 +7,7 @@
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/limits.hpp"
 #include "cmd/subcommands.hpp"
+#include "net/url_login.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -254,12 +255,11 @@ void set_observation(const Words& words, NodeOptions& options) {
         "-log-format", *text, {{"text", LogFormat::text}, {"json", LogFormat::json}});
   }
   if (const std::string* text = words.find("vizor")) {
-    if (!(text->starts_with("http://") || text->starts_with("https://")) ||
-        text->ends_with("://")) {
-      throw BadUsage("-vizor: \"" + *text +
-                     "\" is no address of a vizor, as http://127.0.0.1:8090");
+    const std::string url = without_login(*text);
+    if (!(url.starts_with("http://") || url.starts_with("https://")) || url.ends_with("://")) {
+      throw BadUsage("-vizor: \"" + url + "\" is no address of a vizor, as http://127.0.0.1:8090");
     }
-    parse_host_port("-vizor", *text, 0);
+    parse_host_port("-vizor", url, 0);
     options.vizor_url = *text;
   }
   if (const std::string* text = words.find("events")) {

@@ -6,6 +6,7 @@
 #include "cmd/cli/settings.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/host_port.hpp"
+#include "net/url_login.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -21,7 +22,7 @@ namespace {
 bool is_here(const std::string& host) { return is_this_machine(host) || is_local_address(host); }
 
 bool is_url_of_vizor(std::string_view url, std::uint16_t port) {
-  const auto read = read_endpoint(url);
+  const auto read = read_endpoint(without_login(url));
   const auto* address = std::get_if<HostPort>(&read);
   return address != nullptr && address->port == port && is_here(address->host);
 }

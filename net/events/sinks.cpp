@@ -2,6 +2,7 @@
 
 #include "core/host_port.hpp"
 #include "net/http/client.hpp"
+#include "net/url_login.hpp"
 
 #include <climits>
 
@@ -155,6 +156,9 @@ class VizorSink : public EventSink {
   static Delivery judge(unsigned status) {
     if (status >= 200 && status < 300) {
       return {};
+    }
+    if (status == 401 || status == 403) {
+      return {.result = Delivery::Result::again, .why = std::string(vizor_wants_token)};
     }
     const bool unreadable = status == 400 || status == 413 || status == 422;
     return {.result = unreadable ? Delivery::Result::refused : Delivery::Result::again,
@@ -371,9 +375,10 @@ void open_event_files_anew() noexcept { ++renewals; }
 
 std::unique_ptr<EventSink> make_vizor_sink(const std::string& url,
                                            const HttpCredentials& credentials) {
-  const auto vizor = read_endpoint(url);
+  const std::string address = without_login(url);
+  const auto vizor = read_endpoint(address);
   if (!std::holds_alternative<HostPort>(vizor)) {
-    throw std::runtime_error("cannot send events to " + url + ": \"" + url +
+    throw std::runtime_error("cannot send events to " + address + ": \"" + address +
                              "\" is not an address: write it as host:port, like node0:11000 or "
                              "[::1]:11000; give -vizor http://HOST:PORT");
   }

@@ -126,6 +126,10 @@ std::unique_ptr<EventSink> make_file_sink(const std::string& path);
 // long as that fails, lines go to the old one. A signal handler may call this.
 void open_event_files_anew() noexcept;
 
+constexpr std::string_view vizor_wants_token =
+    "it takes events only with a member's certificate, or a token for sending: -vizor "
+    "https://NAME:TOKEN@HOST:PORT";
+
 // Lines to vizor: POST /ingest on one connection that is kept, a batch at a time, resent until it
 // was answered. A batch may arrive twice; vizor knows events by their numbers. Throws
 // std::runtime_error with a sentence when the URL is not http://host:port.

@@ -2,6 +2,7 @@
 
 #include "net/events/queue.hpp"
 #include "net/events/sinks.hpp"
+#include "net/url_login.hpp"
 
 #include <pthread.h>
 #include <thread>
@@ -51,7 +52,9 @@ EventStream::State::State(const EventStreamOptions& options, Encode encoding, On
     add_sink("file", make_file_sink(options.file), limits);
   }
   if (!options.vizor.empty()) {
-    add_sink("vizor", make_vizor_sink(options.vizor, {options.certificates}), limits);
+    add_sink("vizor",
+             make_vizor_sink(options.vizor, {options.certificates, token_in_url(options.vizor)}),
+             limits);
   }
   encoder = start_quiet_thread([this] { run(); });
 }
