@@ -62,6 +62,7 @@ int choose_protocol(SSL* /*ssl*/,
 }
 
 // No session is ever resumed: each connection is judged by the authorities and the time of now.
+// Larger curves would let any stranger make a handshake several times as dear.
 Owned<SSL_CTX> strict_context() {
   openssl::start();
   Owned<SSL_CTX> context(SSL_CTX_new(TLS_method()));
@@ -72,7 +73,7 @@ Owned<SSL_CTX> strict_context() {
           SSL_CTX_set_ciphersuites(
               it, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256") ==
               1 &&
-          SSL_CTX_set1_groups_list(it, "X25519:P-256:P-384:P-521") == 1,
+          SSL_CTX_set1_groups_list(it, "X25519:P-256") == 1,
       "TLS cannot be set up");
   SSL_CTX_set_security_level(it, 2);
   SSL_CTX_set_options(it,

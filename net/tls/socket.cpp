@@ -1,5 +1,6 @@
 #include "net/tls/socket.hpp"
 
+#include "net/tls/certificates.hpp"
 #include "net/tls/worker.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -15,10 +16,11 @@ using boost::system::error_code;
 
 namespace {
 
-// A record of a handshake, version 3.1 or later. No request begins so, and no greeting of a peer,
-// whose length would be more than 64 KiB.
-bool may_begin_tls(std::string_view first) {
-  return std::string_view("\x16\x03").starts_with(first.substr(0, 2)) && first.back() != '\0';
+// A record of a handshake. No request begins so; but the greeting of a peer that has 790 bytes
+// begins as SSL 3.0 does.
+bool may_begin_tls(std::string_view first, bool tolerates_plain) {
+  return std::string_view("\x16\x03").starts_with(first.substr(0, 2)) &&
+         (first.back() != '\0' || !tolerates_plain);
 }
 
 }  // namespace
@@ -42,7 +44,7 @@ struct TlsSocket<Executor>::Shaking : std::enable_shared_from_this<Shaking> {
           if (error || self->given_up) {
             return self->finish(self->session->cut_short());
           }
-          may_begin_tls({self->first.data(), size})
+          may_begin_tls({self->first.data(), size}, self->tolerates_plain)
               ? self->receive()
               : self->done({.end = Handshake::End::plain, .why = "it speaks no TLS"});
         });
@@ -100,6 +102,7 @@ struct TlsSocket<Executor>::Shaking : std::enable_shared_from_this<Shaking> {
   std::unique_ptr<TlsSession> session;
   Shaken done;
   bool is_urgent = false;
+  bool tolerates_plain = false;
   std::atomic<bool> given_up = false;
   std::array<char, 3> first{};
   std::optional<Handshake> result;
@@ -111,6 +114,7 @@ void TlsSocket<Executor>::shake_hands(std::shared_ptr<Certificates> certificates
                                       std::string host,
                                       Shaken done) {
   const auto shaking = std::make_shared<Shaking>(*this);
+  shaking->tolerates_plain = certificates->tolerates_plain();
   shaking->session = std::make_unique<TlsSession>(std::move(certificates), role, std::move(host));
   shaking->done = std::move(done);
   shaking->is_urgent = is_between_members(role);
