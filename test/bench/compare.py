@@ -4,7 +4,7 @@
 Usage: scripts/bench.sh [--rounds N] [--seconds N] [--only PART[,PART]] [--write]
   --rounds N    of each line (default 3)
   --seconds N   that a round measures, after one second of warming up (default 5)
-  --only PART   of machine, rates, values, gaps, memory, keys, snapshots, idle, trace; else all
+  --only PART   of machine, rates, values, gaps, memory, keys, snapshots, idle, trace, tls; else all
   --write       the table goes into docs/internals/benchmarks.md as well
 """
 
@@ -21,6 +21,7 @@ import threading
 import time
 
 import clusters
+import secured
 from harness import REPOSITORY, Vizor, graftd, wait_until
 
 PROGRAM = graftd()
@@ -295,9 +296,12 @@ class Comparison:
             self.table.add(f"put with trace {kind}, in relation to off",
                            statistics.median(ratios), digits=3)
 
+    def tls(self):
+        secured.measure(self.table, self.options.rounds, self.options.seconds)
+
 
 PARTS = ("machine", "rates", "values", "ranges", "gaps", "memory", "keys", "snapshots", "idle",
-         "trace")
+         "trace", "tls")
 
 
 def versions():
