@@ -2,12 +2,13 @@
 
 #include "core/ensure.hpp"
 
-#include <array>
-#include <cstdint>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
+
+#include <array>
+#include <cstdint>
 #include <span>
 
 namespace graftd {

@@ -15,7 +15,7 @@ test=(nodejs npm chromium python3 curl iproute2 nftables clang
   libclang-rt-14-dev clang-format procps libtcmalloc-minimal4 zsh fish mandoc openssl sslscan tcpdump)
 machines=(docker.io iptables debootstrap qemu-system-x86 busybox-static cpio util-linux)
 packaging=(debhelper)
-others=(lintian golang-go golang-github-hashicorp-raft-dev prometheus)
+others=(etcd-server etcd-client lintian golang-go golang-github-hashicorp-raft-dev prometheus)
 bench=(etcd-server wrk python3 libbenchmark-dev)
 
 wanted=("${build[@]}")

@@ -22,8 +22,8 @@ constexpr std::string_view by_program =
     "`graftd client lock NAME -- PROGRAM` holds a name while a program runs";
 constexpr std::string_view no_previous =
     "an answer does not tell the value before; `graftd client get -revision N KEY` reads it";
-constexpr std::string_view no_users =
-    "there are no users, rights or passwords: docs/operate/security.md tells what to do instead";
+constexpr std::string_view by_login =
+    "people use `graftd client login NAME`, programs a token: docs/operate/security.md tells how";
 constexpr std::string_view by_certs =
     "TLS takes one flag, -certs DIR: a folder with ca.crt, tls.crt and tls.key, as `graftd cert "
     "new` makes it";
@@ -112,7 +112,7 @@ std::vector<Lack> client_lacks() {
       {by_lease, {"expire", "pexpire", "persist", "ttl", "pttl", "setex", "psetex"}},
       {by_program, {"unlock", "session", "-acquire", "-release"}},
       {no_previous, {"-prev-kv"}},
-      {no_users, {"user", "role", "auth", "acl", "login", "logout", "-user", "-password", "-a"}},
+      {by_login, {"auth", "acl", "-user", "-password", "-a"}},
       {by_certs, {"-cacert", "-cert", "-key", "-tls", "-ca-file", "-client-cert", "-client-key"}},
       {by_snapshot,
        {"backup", "restore", "save", "bgsave", "export", "import", "kv export", "kv import"}},

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/arguments.hpp"
 #include "cmd/cli/values.hpp"
+#include "cmd/client/login.hpp"
 #include "cmd/client/value_word.hpp"
 #include "cmd/client/verbs.hpp"
 #include "cmd/flag_habits.hpp"
@@ -36,6 +37,7 @@ struct Words {
   std::string if_revision;
   bool if_absent = false;
   std::string watch;
+  std::string roles;
   std::string from;
   bool overwrite = false;
   std::string vizor;
@@ -64,7 +66,8 @@ void declare(CLI::App& app, Words& words) {
   app.add_option("--revision", words.revision, "read what was there at this revision")
       ->type_name("N");
   app.add_option("--since", words.since, "begin with what this revision did")->type_name("N");
-  app.add_option("--ttl", words.ttl, "the key goes after this time, or a lock without renewal")
+  app.add_option(
+         "--ttl", words.ttl, "the key or token goes after this time, or a lock without renewal")
       ->type_name("TIME");
   app.add_option("--lease", words.lease, "the key goes with this lease")->type_name("ID");
   app.add_option("--if-revision", words.if_revision, "write only if the key has this revision")
@@ -73,6 +76,7 @@ void declare(CLI::App& app, Words& words) {
   app.add_option("--w", words.watch, "look again and again, every 2s or as long as it says")
       ->type_name("TIME")
       ->expected(0, 1);
+  app.add_option("--role", words.roles, "make the user, with these roles")->type_name("ROLE,...");
   app.add_option("--from", words.from, "the etcd whose keys are copied")
       ->type_name("HOST:PORT,...");
   app.add_flag("--overwrite", words.overwrite, "delete what the store has, and etcd has not");
@@ -89,14 +93,15 @@ struct Particular {
   std::array<std::string_view, 5> verbs;
 };
 
-constexpr std::array<Particular, 14> particulars = {
+constexpr std::array<Particular, 15> particulars = {
     {{"local", {"get", "bench", "members", "ls", "check"}},
      {"cluster", {"status"}},
      {"prefix", {"get", "del", "watch"}},
      {"keys-only", {"get"}},
      {"revision", {"get", "ls"}},
      {"since", {"watch"}},
-     {"ttl", {"put", "lock", "elect"}},
+     {"ttl", {"put", "lock", "elect", "token"}},
+     {"role", {"token"}},
      {"lease", {"put"}},
      {"if-revision", {"put", "del"}},
      {"if-absent", {"put"}},
@@ -264,6 +269,7 @@ ClientOptions parse_client_options(const std::vector<std::string>& typed,
   if (!words.from.empty()) {
     options.from = parse_endpoints("-from", words.from, etcd_port_default);
   }
+  options.roles = words.roles;
   options.overwrite = words.overwrite;
   options.credentials = parse_credentials(words);
   options.vizor_url = parse_vizor(words.vizor);
@@ -277,7 +283,8 @@ ClientOptions parse_client_options(const std::vector<std::string>& typed,
 }
 
 void use_credentials_of(const ClientOptions& options, const Environment& environment) {
-  const std::string token = token_of(options.credentials, environment("GRAFTD_TOKEN"));
+  const std::string named = token_of(options.credentials, environment("GRAFTD_TOKEN"));
+  const std::string token = named.empty() ? kept_login(options, environment) : named;
   use_credentials({.certificates = client_certificates(options.credentials.certs, "graftd client"),
                    .token = options.bench.api == BenchApi::etcd ? "" : token});
 }

@@ -1,5 +1,7 @@
 #include "cmd/client/verbs.hpp"
 
+#include "cmd/client/login.hpp"
+
 #include <algorithm>
 
 namespace graftd {
@@ -223,6 +225,20 @@ Manual migrate_manual() {
           .examples = "graftd client migrate -from 10.0.0.1:2379,10.0.0.2:2379"};
 }
 
+Manual bench_manual() {
+  return {.name = "bench",
+          .summary = "load the endpoints and tell how fast they answered",
+          .text =
+              "Tells times to the 99.9th percentile, and what failed. It writes keys bench-0, "
+              "bench-1 and so on, and deletes them afterwards. Exit code 1 when something "
+              "failed.",
+          .flags = flags_of_verb("bench"),
+          .changes = true,
+          .examples =
+              "graftd client bench -connections 64 -duration 30s\n"
+              "graftd client bench -rate 5000 -reads 90 -distribution zipf -o json"};
+}
+
 std::vector<ClientVerb> all_verbs() {
   return {
       {put_manual(), put_keys},
@@ -277,16 +293,12 @@ std::vector<ClientVerb> all_verbs() {
                       .offer = members_to_offer}}},
        lead,
        true},
-      {{.name = "bench",
-        .summary = "load the endpoints and tell how fast they answered",
-        .text = "Tells times to the 99.9th percentile, and what failed. It writes keys bench-0, "
-                "bench-1 and so on, and deletes them afterwards. Exit code 1 when something "
-                "failed.",
-        .flags = flags_of_verb("bench"),
-        .changes = true,
-        .examples = "graftd client bench -connections 64 -duration 30s\n"
-                    "graftd client bench -rate 5000 -reads 90 -distribution zipf -o json"},
-       load_cluster},
+      login_verb(),
+      logout_verb(),
+      user_verb(),
+      role_verb(),
+      token_verb(),
+      {bench_manual(), load_cluster},
   };
 }
 

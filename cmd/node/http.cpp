@@ -3,6 +3,7 @@
 #include "core/ensure.hpp"
 #include "net/api/backup.hpp"
 #include "net/api/faults.hpp"
+#include "net/api/users.hpp"
 #include "net/api/watch.hpp"
 #include "net/etcd/gateway.hpp"
 #include "net/etcd/grpc_calls.hpp"
@@ -72,6 +73,22 @@ Instant instant_of(std::chrono::steady_clock::time_point time) {
   return Instant(std::chrono::duration_cast<Duration>(time.time_since_epoch()));
 }
 
+Encryption encryption_of(const NodeOptions& options) {
+  return options.certs.empty() ? Encryption::none
+         : options.insecure    ? Encryption::offered
+                               : Encryption::required;
+}
+
+HttpServerOptions audited(HttpServerOptions http, Warden& warden) {
+  if (warden.encryption() != Encryption::none) {
+    http.on_refused_handshake = [&warden](const std::string& remote, const std::string& why) {
+      warden.audit({.from = remote, .what = "a connection", .why = why},
+                   instant_of(std::chrono::steady_clock::now()));
+    };
+  }
+  return http;
+}
+
 HttpResponse chaos_is_off() {
   return json_error(
       403, "forbidden", "this node takes no orders to fail: start it with -chaos to allow them");
@@ -117,15 +134,21 @@ HttpServerOptions http_options_of(const NodeOptions& options) {
   return http;
 }
 
-NodeHttp::NodeHttp(const NodeOptions& options, NodeHttpOutlets outlets)
+NodeHttp::NodeHttp(const NodeOptions& options,
+                   NodeHttpOutlets outlets,
+                   Warden& warden,
+                   Mailbox& own)
     : outlets_(std::move(outlets)),
       limits_(api_limits_of(options)),
       facts_(facts_of(options)),
       started_(outlets_.now()),
+      gate_(warden,
+            {.now = outlets_.now,
+             .wall = wall_now,
+             .ask = outlets_.ask,
+             .post = [&own](Mailbox::Work work) { own.put(std::move(work)); }}),
       etcd_(std::make_shared<EtcdStore>(
-          [this](Request request, Duration patience, OpenRequests::Done done) {
-            outlets_.ask(std::move(request), outlets_.now() + patience, {}, std::move(done));
-          },
+          gate_,
           EtcdOptions{.own = options.id,
                       .newest = outlets_.newest,
                       .key_bytes_max = options.core.key_bytes_max,
@@ -133,13 +156,25 @@ NodeHttp::NodeHttp(const NodeOptions& options, NodeHttpOutlets outlets)
                       .scheme = options.certs.empty() ? "http://" : "https://"})) {}
 
 void NodeHttp::handle(HttpRequest&& request, HttpRespond&& respond) {
-  if (is_chaos(request.path)) {
-    on_chaos(std::move(request), std::move(respond));
-  } else if (is_of_etcd(request.path)) {
-    answer_etcd_request(etcd_, request, respond);
-  } else {
-    on_api(std::move(request), std::move(respond));
+  if (is_of_etcd(request.path)) {
+    return answer_etcd_request(etcd_, request, respond);
   }
+  const Need need = is_chaos(request.path) ? Need::chaos : api_need_of(request);
+  if (need == Need::keys && gate_.stands_open()) {
+    return on_api(nullptr, std::move(request), std::move(respond));
+  }
+  const auto visit =
+      std::make_shared<Visit>(gate_, visitor_of(request), need, audit_text_of(request));
+  visit->admit([this, visit, request = std::move(request), respond = std::move(respond)](
+                   const Admission& refusal) mutable {
+    if (refusal) {
+      respond(render_failure(*refusal));
+    } else if (is_chaos(request.path)) {
+      on_chaos(std::move(request), std::move(respond));
+    } else {
+      on_api(visit, std::move(request), std::move(respond));
+    }
+  });
 }
 
 void NodeHttp::on_chaos(HttpRequest&& request, HttpRespond&& respond) {
@@ -149,7 +184,7 @@ void NodeHttp::on_chaos(HttpRequest&& request, HttpRespond&& respond) {
   outlets_.order(std::move(request), std::move(respond));
 }
 
-void NodeHttp::on_api(HttpRequest&& request, HttpRespond&& respond) {
+void NodeHttp::on_api(const Admitted& visit, HttpRequest&& request, HttpRespond&& respond) {
   const Instant began = instant_of(request.began);
   auto read = read_api(std::move(request), limits_);
   if (auto* refusal = std::get_if<HttpResponse>(&read)) {
@@ -168,35 +203,42 @@ void NodeHttp::on_api(HttpRequest&& request, HttpRespond&& respond) {
     });
     return;
   }
+  if (call.topic.route == ApiRoute::roster) {
+    return serve_roster(std::move(call), visit, respond);
+  }
   if (!call.request) {
     respond(render_local(call.topic, facts_));
     return;
   }
   if (call.topic.route == ApiRoute::backup) {
-    const auto ask = [this](Request wanted, Duration patience, OpenRequests::Done done) {
-      outlets_.ask(std::move(wanted), outlets_.now() + patience, {}, std::move(done));
+    const auto ask = [this, visit](Request wanted, Duration patience, OpenRequests::Done done) {
+      gate_.ask(visit.get(), std::move(wanted), outlets_.now() + patience, {}, std::move(done));
     };
     return answer_backup(call.topic, facts_, ask, respond);
   }
   if (call.topic.route == ApiRoute::watch) {
-    outlets_.ask(*call.request,
-                 now + call.timeout,
-                 {std::move(call.trace), began},
-                 [this, topic = call.topic, request = *call.request, respond = std::move(respond)](
-                     const Answer& answer) { answer_watch(topic, request, answer, respond); });
+    gate_.ask(
+        visit.get(),
+        Request(*call.request),
+        now + call.timeout,
+        {std::move(call.trace), began},
+        [this, visit, topic = call.topic, request = *call.request, respond = std::move(respond)](
+            const Answer& answer) { answer_watch(visit, topic, request, answer, respond); });
     return;
   }
   // The answer brings its way back along; a small one, as the heap has it at hand.
-  outlets_.ask(*std::move(call.request),
-               now + call.timeout,
-               {std::move(call.trace), began},
-               [this, topic = std::move(call.topic), respond = std::move(respond)](
-                   const Answer& answer) { respond(render_answer(topic, answer, facts_)); });
+  gate_.ask(visit.get(),
+            *std::move(call.request),
+            now + call.timeout,
+            {std::move(call.trace), began},
+            [this, topic = std::move(call.topic), respond = std::move(respond)](
+                const Answer& answer) { respond(render_answer(topic, answer, facts_)); });
 }
 
 // An answer of the replica is a piece of this one. The next is asked for when the client has taken
 // it: so the only thing that is kept for a watch is where it goes on.
-void NodeHttp::answer_watch(const ApiTopic& topic,
+void NodeHttp::answer_watch(const Admitted& visit,
+                            const ApiTopic& topic,
                             const Request& request,
                             const Answer& answer,
                             const HttpRespond& respond) {
@@ -205,19 +247,25 @@ void NodeHttp::answer_watch(const ApiTopic& topic,
     const auto rest = std::make_shared<WatchRequest>(std::get<WatchRequest>(request));
     rest->at_once = false;
     rest->from = watched->told.next;
-    response.more = [this, topic, rest](const HttpGoOn& go_on) {
-      outlets_.ask(*rest,
-                   outlets_.now() + topic.form.mark,
-                   {},
-                   [this, topic, rest, go_on](const Answer& it) {
-                     if (const auto* more = std::get_if<Watched>(&it.outcome)) {
-                       rest->from = more->told.next;
-                       go_on({.bytes = render_events(topic.form, more->told)});
-                     } else {
-                       const HttpResponse why = render_answer(topic, it, facts_);
-                       go_on({.bytes = render_end(topic.form, why), .last = true});
-                     }
-                   });
+    response.more = [this, visit, topic, rest](const HttpGoOn& go_on) {
+      if (visit != nullptr) {
+        visit->on_lost([form = topic.form, go_on](const Refused& why) {
+          go_on({.bytes = render_end(form, render_failure(why)), .last = true});
+        });
+      }
+      gate_.ask(visit.get(),
+                *rest,
+                outlets_.now() + topic.form.mark,
+                {},
+                [this, topic, rest, go_on](const Answer& it) {
+                  if (const auto* more = std::get_if<Watched>(&it.outcome)) {
+                    rest->from = more->told.next;
+                    go_on({.bytes = render_events(topic.form, more->told)});
+                  } else {
+                    const HttpResponse why = render_answer(topic, it, facts_);
+                    go_on({.bytes = render_end(topic.form, why), .last = true});
+                  }
+                });
     };
   }
   respond(std::move(response));
@@ -233,10 +281,17 @@ struct NodeFront::Desk {
 
 NodeFront::NodeFront(asio::io_context& loop, const NodeOptions& options, NodeHttpOutlets outlets)
     : outlets_(std::move(outlets)),
+      warden_(encryption_of(options), outlets_.audit),
       questions_(loop),
-      threads_(loop, http_options_of(options), options.http_threads, [&](asio::io_context& own) {
-        return open_desk(loop, own, options);
-      }) {
+      threads_(loop,
+               audited(http_options_of(options), warden_),
+               options.http_threads,
+               [&](asio::io_context& own) { return open_desk(loop, own, options); }) {
+  warden_.on_change([this] {
+    for (const auto& desk : desks_) {
+      desk->replies.put([&gate = desk->http->gate()] { gate.judge_again(); });
+    }
+  });
   threads_.on_http2([this](asio::io_context& own) { return take_grpc(own); });
   threads_.listen(options.http_listen.host, options.http_listen.port);
 }
@@ -253,13 +308,14 @@ HttpTake NodeFront::take_grpc(asio::io_context& own) {
   };
 }
 
-NodeFront::~NodeFront() = default;
+NodeFront::~NodeFront() { warden_.stop_working(); }
 
 HttpHandler NodeFront::open_desk(asio::io_context& loop,
                                  asio::io_context& own,
                                  const NodeOptions& options) {
   Desk& desk = *desks_.emplace_back(std::make_unique<Desk>(own));
-  desk.http.emplace(options, &own == &loop ? outlets_ : across(desk.replies));
+  desk.http.emplace(
+      options, &own == &loop ? outlets_ : across(desk.replies), warden_, desk.replies);
   return [&desk](HttpRequest&& request, HttpRespond&& respond) {
     desk.http->handle(std::move(request), std::move(respond));
   };

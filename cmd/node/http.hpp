@@ -3,6 +3,7 @@
 #include "cmd/node/options.hpp"
 #include "cmd/node/request_times.hpp"
 #include "core/raft/effects.hpp"
+#include "net/access/visit.hpp"
 #include "net/api/answer.hpp"
 #include "net/api/kv.hpp"
 #include "net/etcd/store.hpp"
@@ -49,23 +50,19 @@ class OpenRequests {
   RequestTimes times_;
 };
 
-// Of a request that a client sent.
-struct AskedBy {
-  std::string trace;  // its own id of the operation
-  Instant began{};    // when the first byte was there; 0: now
-};
-
 // What the HTTP side needs of the node.
 struct NodeHttpOutlets {
   std::function<Instant()> now;
   // When the loop turned last; from any thread.
   std::function<Instant()> turned;
   // Asks the replica; the answer is rendered when it comes.
-  std::function<void(Request, Instant deadline, AskedBy, OpenRequests::Done)> ask;
+  std::function<void(Request&&, Instant deadline, AskedBy&&, OpenRequests::Done&&)> ask;
   // Obeys a request to /chaos. Empty: the node was started without -chaos.
   std::function<void(HttpRequest, HttpRespond)> order;
   // Answers with the metrics of the node.
   std::function<void(HttpRespond)> measure;
+  // From any thread.
+  std::function<void(const Audit&)> audit{};
   std::shared_ptr<EtcdNewest> newest = std::make_shared<EtcdNewest>();
 };
 
@@ -76,7 +73,8 @@ HttpServerOptions http_options_of(const NodeOptions& options);
 // the requests it was given. One thread has it, and the outlets answer on that thread.
 class NodeHttp {
  public:
-  NodeHttp(const NodeOptions& options, NodeHttpOutlets outlets);
+  // `own` leads to its thread.
+  NodeHttp(const NodeOptions& options, NodeHttpOutlets outlets, Warden& warden, Mailbox& own);
   NodeHttp(const NodeHttp&) = delete;
   NodeHttp& operator=(const NodeHttp&) = delete;
 
@@ -85,10 +83,16 @@ class NodeHttp {
   // For those who speak as etcd's clients do.
   const std::shared_ptr<EtcdStore>& etcd() const { return etcd_; }
 
+  Gate& gate() { return gate_; }
+
  private:
+  // Null: a request for keys, while there is nothing to judge.
+  using Admitted = std::shared_ptr<Visit>;
+
   void on_chaos(HttpRequest&& request, HttpRespond&& respond);
-  void on_api(HttpRequest&& request, HttpRespond&& respond);
-  void answer_watch(const ApiTopic& topic,
+  void on_api(const Admitted& visit, HttpRequest&& request, HttpRespond&& respond);
+  void answer_watch(const Admitted& visit,
+                    const ApiTopic& topic,
                     const Request& request,
                     const Answer& answer,
                     const HttpRespond& respond);
@@ -97,6 +101,7 @@ class NodeHttp {
   ApiLimits limits_;
   ApiFacts facts_;
   Instant started_;
+  Gate gate_;
   std::shared_ptr<EtcdStore> etcd_;
 };
 
@@ -114,6 +119,8 @@ class NodeFront {
   // From now on requests come.
   void start() { threads_.start(); }
 
+  Warden& warden() { return warden_; }
+
   HttpFigures figures() const { return threads_.figures(); }
 
   // Lets requests under way finish for at most `grace`; then `done`, on the loop.
@@ -129,6 +136,7 @@ class NodeFront {
   NodeHttpOutlets across(Mailbox& replies);
 
   NodeHttpOutlets outlets_;
+  Warden warden_;
   Mailbox questions_;
   std::vector<std::unique_ptr<Desk>> desks_;  // one for each thread that has connections
   HttpThreads threads_;

@@ -104,6 +104,7 @@ void NodeProcess::State::start(OpenedStore opened) {
     });
   });
   replica.emplace(identity, options.core, std::move(opened.recovered), moment_now());
+  follow_roster();
   news.emplace(identity.node, patience_of(options), log_at);
   replica_loop.emplace(*replica, replica_outlets());
   followed = std::move(opened.contacts);
@@ -152,8 +153,9 @@ NodeHttpOutlets NodeProcess::State::http_outlets() {
             ask(std::move(request), deadline, std::move(by), std::move(done));
           },
       .order = {},
-      .measure = [this, say_why](
-                     const HttpRespond& respond) { respond(opening ? say_why() : metrics()); }};
+      .measure =
+          [this, say_why](const HttpRespond& respond) { respond(opening ? say_why() : metrics()); },
+      .audit = [this](const Audit& it) { audit(it); }};
   if (options.chaos) {
     out.order = [this, say_why](const HttpRequest& request, const HttpRespond& respond) {
       respond(opening ? say_why() : handle_chaos(request, peers->faults(), moment_now().mono));
@@ -201,46 +203,49 @@ ReplicaOutlets NodeProcess::State::replica_outlets() {
                   follow_configuration();
                 });
               },
-          .tick_at = [this](Instant at) { tick_at(at); }};
+          .tick_at = [this](Instant at) { tick_at(at); },
+          .look = [this] { follow_roster(); }};
 }
 
 PeerCallbacks NodeProcess::State::peer_callbacks() {
-  return {.on_message = [this](Received it) { replica_loop->take(std::move(it)); },
-          .on_link = [this](const NodeId& peer,
-                            PeerLinkState link,
-                            const std::string& why) { on_link(peer, link, why); },
-          .on_drop =
-              [this](const Message& message, const std::string& why) {
-                ++dropped_messages[why];
-                if (options.core.trace != Trace::full) {
-                  return;
-                }
-                replica_loop->take(Report{event::MessageDrop{
-                    .from = message.from, .id = message.id, .to = message.to, .why = why}});
-              },
-          .on_fault =
-              [this](EventBody body) {
-                if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
-                  log_warning("a fault was ordered, and begins: " + begin->kind + " (" + begin->id +
-                              "); `graftd chaos status` tells more");
-                } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
-                  log_warning("the fault has ended: " + end->kind + " (" + end->id + ")");
-                }
-                replica_loop->take(Report{std::move(body)});
-              },
-          .on_meet = [this](Introduction peer) { replica_loop->take(std::move(peer)); },
-          .last_start_of =
-              [this](const NodeId& peer, DirectoryId directory) {
-                return replica->last_start_of(peer, directory);
-              },
-          .on_foreign_call = [this](const ForeignCall& call) { on_foreign_call(call); },
-          .on_superseded =
-              [this](const std::string& why) {
-                if (!ending) {
-                  log_error(why + "; so it ends");
-                  end(node_exit_refused);
-                }
-              }};
+  return {
+      .on_message = [this](Received it) { replica_loop->take(std::move(it)); },
+      .on_link = [this](const NodeId& peer,
+                        PeerLinkState link,
+                        const std::string& why) { on_link(peer, link, why); },
+      .on_drop =
+          [this](const Message& message, const std::string& why) {
+            ++dropped_messages[why];
+            if (options.core.trace != Trace::full) {
+              return;
+            }
+            replica_loop->take(Report{event::MessageDrop{
+                .from = message.from, .id = message.id, .to = message.to, .why = why}});
+          },
+      .on_fault =
+          [this](EventBody body) {
+            if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
+              log_warning("a fault was ordered, and begins: " + begin->kind + " (" + begin->id +
+                          "); `graftd chaos status` tells more");
+            } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
+              log_warning("the fault has ended: " + end->kind + " (" + end->id + ")");
+            }
+            replica_loop->take(Report{std::move(body)});
+          },
+      .on_meet = [this](Introduction peer) { replica_loop->take(std::move(peer)); },
+      .last_start_of =
+          [this](const NodeId& peer, DirectoryId directory) {
+            return replica->last_start_of(peer, directory);
+          },
+      .on_foreign_call = [this](const ForeignCall& call) { on_foreign_call(call); },
+      .on_superseded =
+          [this](const std::string& why) {
+            if (!ending) {
+              log_error(why + "; so it ends");
+              end(node_exit_refused);
+            }
+          },
+      .on_refused_handshake = [this](const auto& from, const auto& why) { audit_peer(from, why); }};
 }
 
 void NodeProcess::State::on_link(const NodeId& peer, PeerLinkState link, const std::string& why) {

@@ -56,6 +56,10 @@ struct NodeProcess::State {
   void tick_at(Instant at);
   void note_stall(Instant now);
   void follow_configuration();
+  void follow_roster();  // this and the next three: access.cpp
+  void warn_if_open(const StatusReport& status);
+  void audit_peer(const std::string& from, const std::string& why);
+  void audit(const Audit& it);
   void report_statistics();  // this and the next two: measuring.cpp
   News::Look look_of(const StatusReport& status, const EventStreamStats& told, Instant now) const;
   HttpResponse metrics() const;

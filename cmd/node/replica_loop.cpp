@@ -85,6 +85,7 @@ void ReplicaLoop::flush() {
   }
   flush_due_ = false;
   hand_out(next_.early, spare_messages_, outlets_.send);
+  outlets_.look();
   hand_out(next_.answers, spare_answers_, outlets_.answer);
   if (!writing_) {
     start_batch();

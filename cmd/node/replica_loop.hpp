@@ -23,6 +23,8 @@ struct ReplicaOutlets {
   std::function<void()> flush_soon;
   // Call ReplicaLoop::tick() at this time; the last call counts.
   std::function<void(Instant)> tick_at;
+  // Before answers leave: entries may have been applied.
+  std::function<void()> look = [] {};
 };
 
 // Carries effects out, in one place and in one order: write, speak, answer, tell

@@ -277,6 +277,8 @@ HttpResponse render_refused(const Refused& refused, const Answer& answer) {
                                      {.leader = leader_of(answer), .retryable = shape.retryable});
   if (refused.code == ErrorCode::busy) {
     response.headers.emplace_back("Retry-After", "1");
+  } else if (refused.code == ErrorCode::unauthenticated) {
+    response.headers.emplace_back("WWW-Authenticate", "Bearer");
   }
   return response;
 }

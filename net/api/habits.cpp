@@ -29,7 +29,7 @@ constexpr std::string_view transactions =
 constexpr std::string_view watches = "/v1/watch?prefix=TEXT tells what happens to keys";
 constexpr std::string_view leases =
     "post to /v1/leases?ttl=30s for a lease, and put keys with ?lease=ID, or with ?ttl=30s alone";
-constexpr std::string_view no_users = "there are no users, rights or passwords";
+constexpr std::string_view users = "/v1/users, /v1/roles and /v1/tokens say who may do what";
 constexpr std::string_view backups = "/v1/snapshot has the whole store as it is now";
 constexpr std::string_view no_services =
     "graftd holds keys and values, and knows no services; the nodes themselves are in /v1/members";
@@ -72,7 +72,7 @@ std::vector<PathHabit> make_habits() {
       {transactions, {"/txn"}},
       {watches, {"/watch*", "/v1/event*"}},
       {leases, {"/v1/session*"}},
-      {no_users, {"/v1/acl*", "/v2/auth*"}},
+      {users, {"/v1/acl*", "/v2/auth*"}},
       {backups, {"/backup", "/snapshot", "/db/backup"}},
       {no_services, {"/v1/agent*", "/v1/catalog*", "/v1/health/*"}},
       {no_sql, {"/db/*"}},

@@ -8,6 +8,7 @@
 #include "net/api/keys.hpp"
 #include "net/api/leases.hpp"
 #include "net/api/transaction.hpp"
+#include "net/api/users.hpp"
 #include "net/api/watch.hpp"
 
 #include <algorithm>
@@ -86,44 +87,76 @@ Reading read_transfer(const Asked& asked) {
 struct Route {
   std::string_view method;
   std::string_view pattern;
+  Need need;
   ApiRoute route;
   Reading (*read)(const Asked&);
   std::string_view parameters = {};  // with spaces between them
   bool takes_body = true;            // of interest for POST and PUT only
+  void (*serve)(const RosterCall&) = nullptr;
 };
 
+constexpr Route of_roster(std::string_view method,
+                          std::string_view pattern,
+                          Need need,
+                          void (*serve)(const RosterCall&)) {
+  return {method, pattern, need, ApiRoute::roster, read_nothing, {}, true, serve};
+}
+
 constexpr std::array routes = {
-    Route{"POST", "/key", ApiRoute::put, read_put},
-    Route{"GET", "/key/*", ApiRoute::get, read_get, "level"},
-    Route{"DELETE", "/key/*", ApiRoute::remove_key, read_delete},
-    Route{"GET", "/v1/kv/*", ApiRoute::get_raw, read_get, "level revision json"},
-    Route{"PUT", "/v1/kv/*", ApiRoute::put_raw, read_put_raw, "ttl lease prev"},
-    Route{"DELETE", "/v1/kv/*", ApiRoute::remove_key, read_delete},
+    Route{"POST", "/key", Need::keys, ApiRoute::put, read_put},
+    Route{"GET", "/key/*", Need::keys, ApiRoute::get, read_get, "level"},
+    Route{"DELETE", "/key/*", Need::keys, ApiRoute::remove_key, read_delete},
+    Route{"GET", "/v1/kv/*", Need::keys, ApiRoute::get_raw, read_get, "level revision json"},
+    Route{"PUT", "/v1/kv/*", Need::keys, ApiRoute::put_raw, read_put_raw, "ttl lease prev"},
+    Route{"DELETE", "/v1/kv/*", Need::keys, ApiRoute::remove_key, read_delete},
+    Route{"GET",
+          "/v1/kv",
+          Need::keys,
+          ApiRoute::list,
+          read_list,
+          "prefix limit after keys count revision level"},
+    Route{"DELETE", "/v1/kv", Need::keys, ApiRoute::remove_all, read_delete_all, "prefix limit"},
+    Route{"GET",
+          "/v1/watch",
+          Need::keys,
+          ApiRoute::watch,
+          read_watch,
+          "key prefix since before mark"},
+    Route{"POST", "/v1/txn", Need::keys, ApiRoute::transact, read_transaction},
     Route{
-        "GET", "/v1/kv", ApiRoute::list, read_list, "prefix limit after keys count revision level"},
-    Route{"DELETE", "/v1/kv", ApiRoute::remove_all, read_delete_all, "prefix limit"},
-    Route{"GET", "/v1/watch", ApiRoute::watch, read_watch, "key prefix since before mark"},
-    Route{"POST", "/v1/txn", ApiRoute::transact, read_transaction},
-    Route{"POST", "/v1/compact", ApiRoute::compact, read_compaction, "revision", false},
-    Route{"GET", "/v1/snapshot", ApiRoute::backup, read_backup},
-    Route{"POST", "/v1/leases", ApiRoute::grant_lease, read_grant, "ttl id", false},
-    Route{"GET", "/v1/leases", ApiRoute::leases, read_leases},
-    Route{"GET", "/v1/leases/*", ApiRoute::lease, read_leases},
-    Route{"DELETE", "/v1/leases/*", ApiRoute::end_lease, read_end_lease},
-    Route{"POST", "/v1/leases/*", ApiRoute::renew_lease, read_renewal, {}, false},
-    Route{"POST", "/join", ApiRoute::join, read_join_body},
-    Route{"GET", "/v1/status", ApiRoute::status, read_status, "entry"},
-    Route{"GET", "/v1/members", ApiRoute::members, read_members, "level"},
-    Route{"POST", "/v1/members", ApiRoute::add_member, read_add},
-    Route{"DELETE", "/v1/members/*", ApiRoute::remove_member, read_remove},
-    Route{"POST", "/v1/members/*", ApiRoute::promote_member, read_promote, {}, false},
-    Route{"GET", "/v1/leader", ApiRoute::leader, read_status},
-    Route{"POST", "/v1/leader/transfer", ApiRoute::transfer, read_transfer, "to", false},
-    Route{"GET", "/livez", ApiRoute::livez, read_nothing, "verbose"},
-    Route{"GET", "/readyz", ApiRoute::readyz, read_status, "verbose"},
-    Route{"GET", "/version", ApiRoute::version, read_nothing},
-    Route{"GET", "/metrics", ApiRoute::metrics, read_nothing},
-    Route{"GET", "/openapi.json", ApiRoute::openapi, read_nothing},
+        "POST", "/v1/compact", Need::admin, ApiRoute::compact, read_compaction, "revision", false},
+    Route{"GET", "/v1/snapshot", Need::admin, ApiRoute::backup, read_backup},
+    Route{"POST", "/v1/leases", Need::keys, ApiRoute::grant_lease, read_grant, "ttl id", false},
+    Route{"GET", "/v1/leases", Need::observe, ApiRoute::leases, read_leases},
+    Route{"GET", "/v1/leases/*", Need::keys, ApiRoute::lease, read_leases},
+    Route{"DELETE", "/v1/leases/*", Need::keys, ApiRoute::end_lease, read_end_lease},
+    Route{"POST", "/v1/leases/*", Need::keys, ApiRoute::renew_lease, read_renewal, {}, false},
+    Route{"POST", "/join", Need::join, ApiRoute::join, read_join_body},
+    Route{"GET", "/v1/status", Need::observe, ApiRoute::status, read_status, "entry"},
+    Route{"GET", "/v1/members", Need::observe, ApiRoute::members, read_members, "level"},
+    Route{"POST", "/v1/members", Need::admin, ApiRoute::add_member, read_add},
+    Route{"DELETE", "/v1/members/*", Need::admin, ApiRoute::remove_member, read_remove},
+    Route{"POST", "/v1/members/*", Need::admin, ApiRoute::promote_member, read_promote, {}, false},
+    Route{"GET", "/v1/leader", Need::observe, ApiRoute::leader, read_status},
+    Route{
+        "POST", "/v1/leader/transfer", Need::admin, ApiRoute::transfer, read_transfer, "to", false},
+    Route{"GET", "/livez", Need::nothing, ApiRoute::livez, read_nothing, "verbose"},
+    Route{"GET", "/readyz", Need::nothing, ApiRoute::readyz, read_status, "verbose"},
+    Route{"GET", "/version", Need::nothing, ApiRoute::version, read_nothing},
+    Route{"GET", "/metrics", Need::observe, ApiRoute::metrics, read_nothing},
+    Route{"GET", "/openapi.json", Need::nothing, ApiRoute::openapi, read_nothing},
+    of_roster("POST", "/v1/login", Need::nothing, serve_login),
+    of_roster("GET", "/v1/login", Need::user, serve_whoami),
+    of_roster("DELETE", "/v1/login", Need::user, serve_logout),
+    of_roster("GET", "/v1/users", Need::admin, serve_users),
+    of_roster("PUT", "/v1/users/*", Need::admin, serve_set_user),
+    of_roster("DELETE", "/v1/users/*", Need::admin, serve_remove_user),
+    of_roster("GET", "/v1/roles", Need::admin, serve_roles),
+    of_roster("PUT", "/v1/roles/*", Need::admin, serve_set_role),
+    of_roster("DELETE", "/v1/roles/*", Need::admin, serve_remove_role),
+    of_roster("GET", "/v1/tokens", Need::admin, serve_tokens),
+    of_roster("POST", "/v1/tokens", Need::admin, serve_new_token),
+    of_roster("DELETE", "/v1/tokens/*", Need::admin, serve_revoke_token),
 };
 
 // The rest behind the pattern's '*', raw; empty when there is no '*'.
@@ -240,6 +273,10 @@ std::variant<ApiCall, HttpResponse> read_call(const Route& route, const Asked& a
   call.topic.form = asked.form;
   if (route.route == ApiRoute::get) {
     call.topic.key = asked.rest;
+  } else if (route.route == ApiRoute::roster) {
+    call.topic.key = asked.rest;
+    call.serve = route.serve;
+    call.body = std::move(asked.request.body);
   }
   return call;
 }
@@ -264,10 +301,15 @@ std::variant<ApiCall, HttpResponse> read_api(HttpRequest request, const ApiLimit
   return read;
 }
 
+Need api_need_of(const HttpRequest& request) {
+  const Route* const route = find_route(request);
+  return route == nullptr ? Need::nothing : route->need;
+}
+
 std::vector<ApiRouteName> api_route_names() {
   std::vector<ApiRouteName> names;
   for (const Route& route : routes) {
-    names.push_back({route.method, route.pattern, route.parameters});
+    names.push_back({route.method, route.pattern, route.parameters, route.need});
   }
   return names;
 }

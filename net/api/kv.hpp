@@ -3,6 +3,7 @@
 #include "core/kv/request.hpp"
 #include "core/raft/effects.hpp"
 #include "core/types.hpp"
+#include "net/access/need.hpp"
 #include "net/http/message.hpp"
 
 #include <cstddef>
@@ -62,6 +63,7 @@ enum class ApiRoute : std::uint8_t {
   version,
   metrics,
   openapi,
+  roster,  // ApiCall::serve says which
 };
 
 // How keys are told.
@@ -80,8 +82,10 @@ struct ApiTopic {
   ApiRoute route = ApiRoute::livez;
   ApiForm form{};
   std::size_t number = 0;  // for HttpResponse::route
-  std::string key;         // of a read: the answer repeats it
+  std::string key;         // of a read: the answer repeats it; or the name of a user, role or token
 };
+
+struct RosterCall;
 
 // What a request asks for.
 struct ApiCall {
@@ -89,7 +93,12 @@ struct ApiCall {
   std::optional<Request> request;  // nothing: render_local answers, without the replica
   Duration timeout{};
   std::string trace;
+  void (*serve)(const RosterCall&) = nullptr;  // of users, roles and tokens (net/api/users.hpp),
+  std::string body{};                          // and what it is given
 };
+
+// Of its route. Where there is none, nothing: read_api() will say so.
+Need api_need_of(const HttpRequest& request);
 
 // A call, or the answer to a request that cannot be one.
 std::variant<ApiCall, HttpResponse> read_api(HttpRequest request, const ApiLimits& limits);
@@ -99,6 +108,7 @@ struct ApiRouteName {
   std::string_view method;
   std::string_view pattern;
   std::string_view parameters{};  // of the query besides `timeout`, with spaces between them
+  Need need{};
 };
 
 std::vector<ApiRouteName> api_route_names();

@@ -76,6 +76,22 @@ constexpr std::array texts = {
     Text{"GET", "/version", "/version", "The version of graftd"},
     Text{"GET", "/metrics", "/metrics", "Figures for Prometheus", {}, as_text},
     Text{"GET", "/openapi.json", "/openapi.json", "This document"},
+    Text{"POST", "/v1/login", "/v1/login", "A token for a name and a password", as_json},
+    Text{"GET", "/v1/login", "/v1/login", "Who asks, and what they may"},
+    Text{"DELETE", "/v1/login", "/v1/login", "End the token that this is sent with"},
+    Text{"GET", "/v1/users", "/v1/users", "All users, with their roles"},
+    Text{"PUT",
+         "/v1/users/*",
+         "/v1/users/{name}",
+         "Make a user, or set their roles or password",
+         as_json},
+    Text{"DELETE", "/v1/users/*", "/v1/users/{name}", "Remove a user, with their tokens"},
+    Text{"GET", "/v1/roles", "/v1/roles", "All roles, and what each may"},
+    Text{"PUT", "/v1/roles/*", "/v1/roles/{name}", "Make a role, or say anew what it may", as_json},
+    Text{"DELETE", "/v1/roles/*", "/v1/roles/{name}", "Remove a role, also from its users"},
+    Text{"GET", "/v1/tokens", "/v1/tokens", "All tokens, without their secrets"},
+    Text{"POST", "/v1/tokens", "/v1/tokens", "Make a token; its secret is told this once", as_json},
+    Text{"DELETE", "/v1/tokens/*", "/v1/tokens/{id}", "Revoke a token, and end its streams"},
 };
 
 struct Parameter {
@@ -145,12 +161,16 @@ json::array parameters_of(const Text& text, std::string_view in_query) {
 json::object operation_of(const Text& text, const ApiRouteName& route) {
   json::object operation = {
       {"summary", text.summary},
+      {"x-needs", name_of(route.need)},
       {"parameters", parameters_of(text, route.parameters)},
       {"responses",
        {{"200",
          {{"description", "done"},
           {"content", content_of(text.answer.empty() ? as_json : text.answer)}}},
         {"default", {{"$ref", "#/components/responses/Error"}}}}}};
+  if (route.need != Need::nothing) {
+    operation["security"] = json::array{json::object{{"token", json::array()}}, json::object()};
+  }
   if (!text.body.empty()) {
     operation["requestBody"] = {{"required", true}, {"content", content_of(text.body)}};
   }
@@ -199,7 +219,9 @@ std::string openapi_document(std::string_view version) {
                      {"description",
                       "Keys and values on several machines by Raft. Any node takes any request."}}},
                    {"paths", std::move(paths)},
-                   {"components", {{"responses", {{"Error", error_response()}}}}}});
+                   {"components",
+                    {{"responses", {{"Error", error_response()}}},
+                     {"securitySchemes", {{"token", {{"type", "http"}, {"scheme", "bearer"}}}}}}}});
 }
 
 }  // namespace graftd

@@ -1,5 +1,7 @@
 #include "net/etcd/gateway.hpp"
 
+#include "net/api/users.hpp"
+#include "net/etcd/admission.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 
@@ -121,7 +123,7 @@ void answer_etcd_request(const std::shared_ptr<EtcdStore>& store,
   if (const auto* flaw = std::get_if<std::string>(&documents)) {
     return respond(json_failure({GrpcCode::invalid_argument, *flaw}));
   }
-  const std::shared_ptr<EtcdCall> call = method->open(store);
+  const std::shared_ptr<EtcdCall> call = open_call(*method, store, visitor_of(request));
   for (const std::string& document : std::get<std::vector<std::string>>(documents)) {
     const std::unique_ptr<ProtoMessage> message(method->request().New());
     const std::string flaw = read_json(document, *message);

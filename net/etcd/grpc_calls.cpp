@@ -1,6 +1,6 @@
 #include "net/etcd/grpc_calls.hpp"
 
-#include "net/etcd/methods.hpp"
+#include "net/etcd/admission.hpp"
 
 #include <string>
 #include <utility>
@@ -14,8 +14,8 @@ constexpr std::size_t request_bytes_max = 3 << 19;  // 1.5 MiB
 
 class BinaryCall : public GrpcCall {
  public:
-  BinaryCall(const EtcdMethod& method, std::shared_ptr<EtcdStore> store)
-      : method_(method), call_(method.open(std::move(store))) {}
+  BinaryCall(const EtcdMethod& method, std::shared_ptr<EtcdCall> call)
+      : method_(method), call_(std::move(call)) {}
 
   void hear(std::string_view message) override {
     const std::unique_ptr<ProtoMessage> asked(method_.request().New());
@@ -82,7 +82,8 @@ GrpcOpen answer_etcd_calls(std::shared_ptr<EtcdStore> store) {
         if (method == nullptr) {
           return unknown_method(head.method);
         }
-        return GrpcAnswerer{std::make_shared<BinaryCall>(*method, store),
+        auto call = open_call(*method, store, {head.remote, head.certified, head.authorization});
+        return GrpcAnswerer{std::make_shared<BinaryCall>(*method, std::move(call)),
                             method->streams || method->waits};
       };
 }

@@ -6,6 +6,7 @@
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/snapshots.hpp"
 #include "net/etcd/transactions.hpp"
+#include "net/etcd/users.hpp"
 #include "net/etcd/watches.hpp"
 
 #include <algorithm>
@@ -27,35 +28,20 @@ void answer_health(EtcdStore& /*store*/,
   reply(std::move(told));
 }
 
-// There are no users yet. etcd without any says the same.
-void answer_nobody(EtcdStore& store,
-                   const pb::AuthRequest& /*asked*/,
-                   const EtcdReply<pb::AuthListResponse>& reply) {
-  store.ask(StatusRequest{}, [self = store.shared_from_this(), reply](const Answer& answer) {
-    pb::AuthListResponse told;
-    self->write_header(*told.mutable_header(), answer, self->newest(answer));
-    reply(std::move(told));
-  });
-}
-
-void refuse_auth(EtcdStore& /*store*/,
-                 const pb::AuthRequest& /*asked*/,
-                 const EtcdReply<pb::AuthListResponse>& reply) {
-  reply(etcd_error(GrpcCode::failed_precondition, "authentication is not enabled"));
-}
-
-void refuse_enabling(EtcdStore& /*store*/,
-                     const pb::AuthRequest& /*asked*/,
-                     const EtcdReply<pb::AuthListResponse>& reply) {
-  reply(etcd_error(GrpcCode::failed_precondition, "root user does not exist"));
-}
+// Of a function that answers: what it is asked, and what it tells.
+template <class Asked, class Told>
+std::pair<Asked, Told> messages_of(void (*)(EtcdStore&, const Asked&, const EtcdReply<Told>&));
 
 // One request, one answer.
-template <class Asked, class Told, auto answer>
-constexpr EtcdMethod question(std::string_view name,
+template <auto answer>
+constexpr EtcdMethod question(Need need,
+                              std::string_view name,
                               std::string_view path = {},
                               std::string_view also = {}) {
-  return {.name = name,
+  using Asked = typename decltype(messages_of(answer))::first_type;
+  using Told = typename decltype(messages_of(answer))::second_type;
+  return {.need = need,
+          .name = name,
           .path = path,
           .request = []() -> const ProtoMessage& { return Asked::default_instance(); },
           .open = [](std::shared_ptr<EtcdStore> store) -> std::shared_ptr<EtcdCall> {
@@ -65,10 +51,12 @@ constexpr EtcdMethod question(std::string_view name,
 }
 
 template <class Asked>
-constexpr EtcdMethod stream(std::string_view name,
+constexpr EtcdMethod stream(Need need,
+                            std::string_view name,
                             std::string_view path,
                             std::shared_ptr<EtcdCall> (*open)(std::shared_ptr<EtcdStore>)) {
-  return {.name = name,
+  return {.need = need,
+          .name = name,
           .path = path,
           .request = []() -> const ProtoMessage& { return Asked::default_instance(); },
           .open = open,
@@ -77,84 +65,86 @@ constexpr EtcdMethod stream(std::string_view name,
 
 // One request, and an answer that may take long.
 template <class Asked>
-constexpr EtcdMethod wait(std::string_view name,
+constexpr EtcdMethod wait(Need need,
+                          std::string_view name,
                           std::string_view path,
                           std::shared_ptr<EtcdCall> (*open)(std::shared_ptr<EtcdStore>),
                           bool streams = false) {
-  EtcdMethod method = stream<Asked>(name, path, open);
+  EtcdMethod method = stream<Asked>(need, name, path, open);
   method.streams = streams;
   method.waits = true;
   return method;
 }
 
-template <auto answer>
-constexpr EtcdMethod auth(std::string_view name, std::string_view path = {}) {
-  return question<pb::AuthRequest, pb::AuthListResponse, answer>(name, path);
-}
-
 constexpr std::array methods = {
-    question<pb::RangeRequest, pb::RangeResponse, answer_range>("/etcdserverpb.KV/Range",
-                                                                "/kv/range"),
-    question<pb::PutRequest, pb::PutResponse, answer_put>("/etcdserverpb.KV/Put", "/kv/put"),
-    question<pb::DeleteRangeRequest, pb::DeleteRangeResponse, answer_delete>(
-        "/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
-    question<pb::TxnRequest, pb::TxnResponse, answer_transaction>("/etcdserverpb.KV/Txn",
-                                                                  "/kv/txn"),
-    question<pb::CompactionRequest, pb::CompactionResponse, answer_compaction>(
-        "/etcdserverpb.KV/Compact", "/kv/compaction"),
-    wait<pb::WatchRequest>("/etcdserverpb.Watch/Watch", "/watch", watch_keys, true),
-    question<pb::LeaseGrantRequest, pb::LeaseGrantResponse, answer_grant>(
-        "/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
-    question<pb::LeaseRevokeRequest, pb::LeaseRevokeResponse, answer_revoke>(
-        "/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke", "/kv/lease/revoke"),
+    question<answer_range>(Need::keys, "/etcdserverpb.KV/Range", "/kv/range"),
+    question<answer_put>(Need::keys, "/etcdserverpb.KV/Put", "/kv/put"),
+    question<answer_delete>(Need::keys, "/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
+    question<answer_transaction>(Need::keys, "/etcdserverpb.KV/Txn", "/kv/txn"),
+    question<answer_compaction>(Need::admin, "/etcdserverpb.KV/Compact", "/kv/compaction"),
+    wait<pb::WatchRequest>(Need::keys, "/etcdserverpb.Watch/Watch", "/watch", watch_keys, true),
+    question<answer_grant>(Need::keys, "/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
+    question<answer_revoke>(
+        Need::keys, "/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke", "/kv/lease/revoke"),
     stream<pb::LeaseKeepAliveRequest>(
-        "/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", keep_leases_alive),
-    question<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse, answer_time_to_live>(
-        "/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive", "/kv/lease/timetolive"),
-    question<pb::LeaseLeasesRequest, pb::LeaseLeasesResponse, answer_leases>(
-        "/etcdserverpb.Lease/LeaseLeases", "/lease/leases", "/kv/lease/leases"),
-    question<pb::MemberListRequest, pb::MemberListResponse, answer_members>(
-        "/etcdserverpb.Cluster/MemberList", "/cluster/member/list"),
-    question<pb::MemberAddRequest, pb::MemberAddResponse, answer_add>(
-        "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
-    question<pb::MemberRemoveRequest, pb::MemberRemoveResponse, answer_remove>(
-        "/etcdserverpb.Cluster/MemberRemove", "/cluster/member/remove"),
-    question<pb::MemberPromoteRequest, pb::MemberPromoteResponse, answer_promote>(
-        "/etcdserverpb.Cluster/MemberPromote", "/cluster/member/promote"),
-    question<pb::StatusRequest, pb::StatusResponse, answer_status>(
-        "/etcdserverpb.Maintenance/Status", "/maintenance/status"),
-    question<pb::AlarmRequest, pb::AlarmResponse, answer_alarm>("/etcdserverpb.Maintenance/Alarm",
-                                                                "/maintenance/alarm"),
-    question<pb::DefragmentRequest, pb::DefragmentResponse, answer_defragment>(
-        "/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment"),
-    question<pb::HashRequest, pb::HashResponse, answer_hash>("/etcdserverpb.Maintenance/Hash"),
-    question<pb::HashKVRequest, pb::HashKVResponse, answer_hash_kv>(
-        "/etcdserverpb.Maintenance/HashKV", "/maintenance/hash"),
+        Need::keys, "/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", keep_leases_alive),
+    question<answer_time_to_live>(Need::keys,
+                                  "/etcdserverpb.Lease/LeaseTimeToLive",
+                                  "/lease/timetolive",
+                                  "/kv/lease/timetolive"),
+    question<answer_leases>(
+        Need::observe, "/etcdserverpb.Lease/LeaseLeases", "/lease/leases", "/kv/lease/leases"),
+    question<answer_members>(
+        Need::user, "/etcdserverpb.Cluster/MemberList", "/cluster/member/list"),
+    question<answer_add>(Need::admin, "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
+    question<answer_remove>(
+        Need::admin, "/etcdserverpb.Cluster/MemberRemove", "/cluster/member/remove"),
+    question<answer_promote>(
+        Need::admin, "/etcdserverpb.Cluster/MemberPromote", "/cluster/member/promote"),
+    question<answer_status>(Need::user, "/etcdserverpb.Maintenance/Status", "/maintenance/status"),
+    question<answer_alarm>(Need::observe, "/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm"),
+    question<answer_defragment>(
+        Need::admin, "/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment"),
+    question<answer_hash>(Need::observe, "/etcdserverpb.Maintenance/Hash"),
+    question<answer_hash_kv>(
+        Need::observe, "/etcdserverpb.Maintenance/HashKV", "/maintenance/hash"),
     stream<pb::SnapshotRequest>(
-        "/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", save_snapshot),
-    question<pb::MoveLeaderRequest, pb::MoveLeaderResponse, answer_move_leader>(
-        "/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership"),
-    wait<pb::LockRequest>("/v3lockpb.Lock/Lock", "/lock/lock", await_lock),
-    question<pb::UnlockRequest, pb::UnlockResponse, answer_unlock>("/v3lockpb.Lock/Unlock",
-                                                                   "/lock/unlock"),
+        Need::admin, "/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", save_snapshot),
+    question<answer_move_leader>(
+        Need::admin, "/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership"),
+    wait<pb::LockRequest>(Need::keys, "/v3lockpb.Lock/Lock", "/lock/lock", await_lock),
+    question<answer_unlock>(Need::keys, "/v3lockpb.Lock/Unlock", "/lock/unlock"),
     wait<pb::CampaignRequest>(
-        "/v3electionpb.Election/Campaign", "/election/campaign", await_leadership),
-    question<pb::ProclaimRequest, pb::ProclaimResponse, answer_proclaim>(
-        "/v3electionpb.Election/Proclaim", "/election/proclaim"),
-    question<pb::LeaderRequest, pb::LeaderResponse, answer_leader>("/v3electionpb.Election/Leader",
-                                                                   "/election/leader"),
+        Need::keys, "/v3electionpb.Election/Campaign", "/election/campaign", await_leadership),
+    question<answer_proclaim>(Need::keys, "/v3electionpb.Election/Proclaim", "/election/proclaim"),
+    question<answer_leader>(Need::keys, "/v3electionpb.Election/Leader", "/election/leader"),
     wait<pb::LeaderRequest>(
-        "/v3electionpb.Election/Observe", "/election/observe", observe_leaders, true),
-    question<pb::ResignRequest, pb::ResignResponse, answer_resign>("/v3electionpb.Election/Resign",
-                                                                   "/election/resign"),
-    auth<answer_nobody>("/etcdserverpb.Auth/UserList", "/auth/user/list"),
-    auth<answer_nobody>("/etcdserverpb.Auth/RoleList", "/auth/role/list"),
-    auth<refuse_enabling>("/etcdserverpb.Auth/AuthEnable", "/auth/enable"),
-    auth<answer_nobody>("/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
-    auth<refuse_auth>("/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
-    question<grpc::health::v1::HealthCheckRequest,
-             grpc::health::v1::HealthCheckResponse,
-             answer_health>("/grpc.health.v1.Health/Check"),
+        Need::keys, "/v3electionpb.Election/Observe", "/election/observe", observe_leaders, true),
+    question<answer_resign>(Need::keys, "/v3electionpb.Election/Resign", "/election/resign"),
+    question<answer_auth_enable>(Need::admin, "/etcdserverpb.Auth/AuthEnable", "/auth/enable"),
+    question<answer_auth_disable>(Need::admin, "/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
+    question<answer_auth_status>(Need::user, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
+    question<answer_authenticate>(
+        Need::nothing, "/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
+    question<answer_user_add>(Need::admin, "/etcdserverpb.Auth/UserAdd", "/auth/user/add"),
+    question<answer_user_get>(Need::admin, "/etcdserverpb.Auth/UserGet", "/auth/user/get"),
+    question<answer_user_list>(Need::admin, "/etcdserverpb.Auth/UserList", "/auth/user/list"),
+    question<answer_user_delete>(Need::admin, "/etcdserverpb.Auth/UserDelete", "/auth/user/delete"),
+    question<answer_user_password>(
+        Need::admin, "/etcdserverpb.Auth/UserChangePassword", "/auth/user/changepw"),
+    question<answer_user_grant>(
+        Need::admin, "/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant"),
+    question<answer_user_revoke>(
+        Need::admin, "/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke"),
+    question<answer_role_add>(Need::admin, "/etcdserverpb.Auth/RoleAdd", "/auth/role/add"),
+    question<answer_role_get>(Need::admin, "/etcdserverpb.Auth/RoleGet", "/auth/role/get"),
+    question<answer_role_list>(Need::admin, "/etcdserverpb.Auth/RoleList", "/auth/role/list"),
+    question<answer_role_delete>(Need::admin, "/etcdserverpb.Auth/RoleDelete", "/auth/role/delete"),
+    question<answer_role_grant>(
+        Need::admin, "/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant"),
+    question<answer_role_revoke>(
+        Need::admin, "/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke"),
+    question<answer_health>(Need::nothing, "/grpc.health.v1.Health/Check"),
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/access/need.hpp"
 #include "net/etcd/call.hpp"
 
 #include <memory>
@@ -10,6 +11,7 @@ namespace graftd {
 
 // What clients of etcd can call, in both forms.
 struct EtcdMethod {
+  Need need{};
   std::string_view name;    // "/etcdserverpb.KV/Put"
   std::string_view path{};  // of JSON, behind "/v3": "/kv/put"; empty: it has none
   const ProtoMessage& (*request)() = nullptr;  // an empty one

@@ -21,35 +21,45 @@ std::uint64_t etcd_id_of(std::string_view name) {
   return std::max<std::uint64_t>(digest_of(name).value, 1);
 }
 
-EtcdStore::EtcdStore(AskReplica ask, EtcdOptions options)
-    : ask_(std::move(ask)), options_(std::move(options)), member_(etcd_id_of(options_.own.text)) {}
+EtcdStore::EtcdStore(Gate& gate, EtcdOptions options)
+    : gate_(gate), options_(std::move(options)), member_(etcd_id_of(options_.own.text)) {}
+
+std::shared_ptr<EtcdStore> EtcdStore::for_visit(std::shared_ptr<Visit> visit) const {
+  auto store = std::make_shared<EtcdStore>(*this);
+  store->visit_ = std::move(visit);
+  return store;
+}
+
+void EtcdStore::ask_gate(Request&& request, Duration time, Done&& done) {
+  gate_.ask(visit_.get(), std::move(request), gate_.outlets().now() + time, {}, std::move(done));
+}
 
 // The first one learns of which cluster this is: a node may not be in one yet when it begins to
 // listen.
 void EtcdStore::ask(Request request, Duration time, Done done) {
-  if (cluster_ != 0) {
-    return ask_(std::move(request), time, std::move(done));
+  if (options_.newest->cluster != 0) {
+    return ask_gate(std::move(request), time, std::move(done));
   }
-  ask_(StatusRequest{},
-       time,
-       [weak = weak_from_this(), request = std::move(request), time, done = std::move(done)](
-           const Answer& answer) mutable {
-         const auto self = weak.lock();
-         const auto* status = std::get_if<StatusReport>(&answer.outcome);
-         if (self == nullptr) {
-           return;
-         }
-         if (status != nullptr && !status->cluster.text.empty()) {
-           self->cluster_ = etcd_id_of(status->cluster.text);
-         }
-         self->ask_(std::move(request), time, std::move(done));
-       });
+  ask_gate(StatusRequest{},
+           time,
+           [weak = weak_from_this(), request = std::move(request), time, done = std::move(done)](
+               const Answer& answer) mutable {
+             const auto self = weak.lock();
+             const auto* status = std::get_if<StatusReport>(&answer.outcome);
+             if (self == nullptr) {
+               return;
+             }
+             if (status != nullptr && !status->cluster.text.empty()) {
+               self->options_.newest->cluster = etcd_id_of(status->cluster.text);
+             }
+             self->ask_gate(std::move(request), time, std::move(done));
+           });
 }
 
 void EtcdStore::write_header(etcdserverpb::ResponseHeader& header,
                              const Answer& answer,
                              Revision revision) const {
-  header.set_cluster_id(cluster_);
+  header.set_cluster_id(options_.newest->cluster);
   header.set_member_id(member_);
   header.set_raft_term(answer.term.value);
   header.set_revision(static_cast<std::int64_t>(revision.value));

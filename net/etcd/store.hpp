@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/raft/effects.hpp"
-#include "net/api/ask_replica.hpp"
+#include "net/access/gate.hpp"
 #include "net/grpc/call.hpp"
 
 #include <atomic>
@@ -23,7 +23,8 @@ std::uint64_t etcd_id_of(std::string_view name);
 // leader does, and may have yet to apply it.
 struct EtcdNewest {
   std::atomic<std::uint64_t> revision = 0;
-  std::atomic<std::uint64_t> index = 0;  // of an entry
+  std::atomic<std::uint64_t> index = 0;    // of an entry
+  std::atomic<std::uint64_t> cluster = 0;  // 0: not known yet
 };
 
 struct EtcdOptions {
@@ -43,7 +44,15 @@ class EtcdStore : public std::enable_shared_from_this<EtcdStore> {
 
   static constexpr Duration patience = std::chrono::seconds(5);
 
-  EtcdStore(AskReplica ask, EtcdOptions options);
+  // Asks in nobody's name.
+  EtcdStore(Gate& gate, EtcdOptions options);
+
+  // The same store, asked in that of a visit.
+  std::shared_ptr<EtcdStore> for_visit(std::shared_ptr<Visit> visit) const;
+
+  const std::shared_ptr<Visit>& visit() const { return visit_; }
+
+  Gate& gate() { return gate_; }
 
   void ask(Request request, Done done) { ask(std::move(request), patience, std::move(done)); }
 
@@ -62,10 +71,12 @@ class EtcdStore : public std::enable_shared_from_this<EtcdStore> {
   const EtcdOptions& options() const { return options_; }
 
  private:
-  AskReplica ask_;
+  void ask_gate(Request&& request, Duration time, Done&& done);
+
+  Gate& gate_;
+  std::shared_ptr<Visit> visit_;
   EtcdOptions options_;
   std::uint64_t member_;
-  std::uint64_t cluster_ = 0;  // 0: not known yet
 };
 
 // What etcd says in such a case, word by word: clients compare it.

@@ -182,7 +182,10 @@ class Watcher : public EtcdCall, public std::enable_shared_from_this<Watcher> {
 
   void told(std::int64_t id, Cursor& cursor, const Answer& answer) {
     const auto* watched = std::get_if<Watched>(&answer.outcome);
-    const bool is_forgotten = is_compacted(answer.outcome);
+    const bool is_forgotten = is_refused(answer.outcome, ErrorCode::compacted);
+    if (is_refused(answer.outcome, ErrorCode::forbidden)) {
+      return tell_forbidden(id, !cursor.is_created, answer);
+    }
     if (watched == nullptr && !is_forgotten) {
       return end(status_of(answer.outcome));
     }
@@ -214,9 +217,20 @@ class Watcher : public EtcdCall, public std::enable_shared_from_this<Watcher> {
     answered(id);
   }
 
-  static bool is_compacted(const Outcome& outcome) {
+  static bool is_refused(const Outcome& outcome, ErrorCode code) {
     const auto* refused = std::get_if<Refused>(&outcome);
-    return refused != nullptr && refused->code == ErrorCode::compacted;
+    return refused != nullptr && refused->code == code;
+  }
+
+  // The other watches of the call go on.
+  void tell_forbidden(std::int64_t id, bool is_new, const Answer& answer) {
+    cursors_.erase(id);
+    auto message = message_of(is_new ? no_watch : id, answer, store_->newest(answer));
+    message->set_created(is_new);
+    message->set_canceled(true);
+    message->set_cancel_reason(status_of(answer.outcome).message);
+    put({std::move(message)});
+    is_new ? end_request() : answered(id);
   }
 
   void tell_compacted(std::int64_t id) {

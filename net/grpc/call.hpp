@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
+#include "net/certified.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -57,6 +58,10 @@ class GrpcCall {
 struct GrpcHead {
   std::string method;               // "/etcdserverpb.KV/Put"
   std::optional<Duration> timeout;  // that the client set itself
+  std::string authorization{};      // or "token", as etcd calls it
+  // Of the connection.
+  std::string remote{};
+  std::shared_ptr<const Certified> certified{};
 };
 
 struct GrpcAnswerer {

@@ -15,12 +15,14 @@ void GrpcConnection::on_head(std::int32_t id) {
   if (stream == nullptr) {
     return;
   }
-  const std::optional<GrpcHead> head = stream->reader.head();
+  std::optional<GrpcHead> head = stream->reader.head();
   if (!head) {
     const std::array fields = {http2_field(":status", "415"), http2_field("content-length", "0")};
     nghttp2_submit_response(session_, id, fields.data(), fields.size(), nullptr);
     return;
   }
+  head->remote = remote_;
+  head->certified = certified_;
   auto opened = open_(*head);
   if (auto* refusal = std::get_if<GrpcStatus>(&opened)) {
     return end_call(*stream, std::move(*refusal));

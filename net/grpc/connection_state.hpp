@@ -26,6 +26,7 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
       : socket_(std::move(taken.socket)),
         remote_(std::move(taken.remote)),
         place_(std::move(taken.place)),
+        certified_(std::move(taken.certified)),
         limits_(limits),
         open_(std::move(open)) {}
 
@@ -78,6 +79,7 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   HttpSocket socket_;
   std::string remote_;
   std::shared_ptr<void> place_;
+  const std::shared_ptr<const Certified> certified_;
   const GrpcLimits limits_;
   const GrpcOpen open_;
 

@@ -12,6 +12,7 @@ import re
 import signal
 import socket
 import struct
+import ssl
 import subprocess
 import sys
 import time
@@ -54,10 +55,16 @@ def add_card():
                                   "address add 192.168.0.10/16 dev eth0", "link set eth0 up"))
 
 
+# Pages make their own, and this only asks whether a server is there.
+ANY_AUTHORITY = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+ANY_AUTHORITY.check_hostname = False
+ANY_AUTHORITY.verify_mode = ssl.CERT_NONE
+
+
 def ask(url):
     """The body of a 2xx; nothing otherwise."""
     try:
-        with urllib.request.urlopen(url, timeout=2) as response:
+        with urllib.request.urlopen(url, timeout=2, context=ANY_AUTHORITY) as response:
             return response.read()
     except (OSError, urllib.error.URLError):
         return None
@@ -120,7 +127,8 @@ class Reader:
         """Starts it and waits until it answers; what shall run only once is ended then."""
         process, output = self.start(block.text)
         orders = block.orders()
-        url = "http://" + (orders.get("once") or orders["server"])
+        url = orders.get("once") or orders["server"]
+        url = url if url.startswith("https://") else "http://" + url
         end = time.monotonic() + BLOCK_S_MAX
         while not is_settled(url):
             if process.poll() is not None:

@@ -25,7 +25,7 @@ LINES = [
     ("client putt a b", "graftd client put --help"),
     ("client members remvoe node2", "graftd client members remove --help"),
     ("client remove user", "graftd client members remove --help"),
-    ("client user add root", "graftd client --help"),
+    ("client auth enable", "graftd client --help"),
     ("leave", "graftd --help"),
     # the program was left out, or comes too late
     ("put a b", "graftd client put a b"),
@@ -93,7 +93,7 @@ LACKS = [
     ("client kv export", "snapshot save FILE"),
     ("client snapshot restore x", "graftd restore -id ID FILE DATA-DIR"),
     ("client lease grant 60", "write 60s for seconds"),
-    ("client user add root", "docs/operate/security.md"),
+    ("client auth enable", "docs/operate/security.md"),
     ("client --cacert x get a", "TLS"),
     ("client -endpoints https://a:1 get a", "TLS"),
     ("agent -dev", "in a directory"),

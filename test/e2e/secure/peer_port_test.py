@@ -48,6 +48,13 @@ def speak(node, context, claimed):
     return came
 
 
+def let_end(cluster, name):
+    """Its certificate ended yesterday."""
+    subprocess.run("openssl x509 -x509toreq -in tls.crt -key tls.key -out wish && openssl x509 "
+                   "-req -in wish -days -1 -CA ../ca.crt -CAkey ../ca.key -out tls.crt",
+                   shell=True, cwd=cluster.certs(name), check=True, capture_output=True)
+
+
 class PeerPort(unittest.TestCase):
     def test_nobody_speaks_as_another(self):
         with Cluster(secure=True) as cluster, Cluster(secure=True) as other:
@@ -62,9 +69,7 @@ class PeerPort(unittest.TestCase):
             old.maximum_version = ssl.TLSVersion.TLSv1_2
             strangers = {"plain": None, "no certificate": cluster.tls("anybody"), "TLS 1.2": old,
                          "wrong authority": other.tls(victim.id)}
-            subprocess.run("openssl x509 -x509toreq -in tls.crt -key tls.key -out wish && openssl x509 "
-                           "-req -in wish -days -1 -CA ../ca.crt -CAkey ../ca.key -out tls.crt",
-                           shell=True, cwd=cluster.certs(victim.id), check=True, capture_output=True)
+            let_end(cluster, victim.id)
             strangers["expired"] = cluster.tls(victim.id)
             for kind in ("-client", "-server"):
                 shutil.rmtree(cluster.certs(victim.id))

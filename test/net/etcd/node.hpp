@@ -1,14 +1,10 @@
 #pragma once
 
 #include "net/etcd/gateway.hpp"
-#include "test/core/replica/server.hpp"
+#include "test/net/access/node.hpp"
 
-#include <cstdint>
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,17 +13,8 @@
 namespace graftd::test {
 
 // A node of one, asked as etcd's clients do, in JSON and without a network. Time stands still.
-class EtcdNode {
+class EtcdNode : public GatedNode {
  public:
-  EtcdNode() : server_(bootstrap({"n0"}, voter_at("h:1"))) {
-    server_.elect();
-    store_ = std::make_shared<EtcdStore>(
-        [this](Request request, Duration patience, EtcdStore::Done done) {
-          questions_.push_back({std::move(request), patience, std::move(done)});
-        },
-        EtcdOptions{.own = {"n0"}, .value_bytes_max = 100});
-  }
-
   const std::shared_ptr<EtcdStore>& store() const { return store_; }
 
   // The answer to `path` behind /v3; one that goes on has its beginning alone.
@@ -71,39 +58,10 @@ class EtcdNode {
     return piece;
   }
 
-  // Until nobody asks for anything; whether somebody did.
-  bool work() {
-    const bool has_work = !questions_.empty();
-    while (!questions_.empty()) {
-      Question question = std::move(questions_.front());
-      questions_.pop_front();
-      const std::uint64_t id = ++asked_;
-      waiting_.emplace(id, std::move(question.done));
-      const Moment now = after(std::chrono::seconds(3));
-      const Effects out = server_.step(
-          now, ClientRequest{{id}, std::move(question.request), now.mono + question.patience, ""});
-      for (const Answer& answer : out.answers) {
-        if (auto asked = waiting_.extract(answer.id.value)) {
-          asked.mapped()(answer);
-        }
-      }
-    }
-    return has_work;
-  }
-
  private:
-  struct Question {
-    Request request;
-    Duration patience;
-    EtcdStore::Done done;
-  };
-
-  Server server_;
-  std::shared_ptr<EtcdStore> store_;
-  std::deque<Question> questions_;
-  std::map<std::uint64_t, EtcdStore::Done> waiting_;
+  std::shared_ptr<EtcdStore> store_ =
+      std::make_shared<EtcdStore>(gate, EtcdOptions{.own = {"n0"}, .value_bytes_max = 100});
   std::vector<std::function<void(const HttpRespond&)>> clients_;
-  std::uint64_t asked_ = 0;
 };
 
 }  // namespace graftd::test

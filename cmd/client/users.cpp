@@ -1,0 +1,237 @@
+// The verbs user, role and token: who may do what.
+#include "cmd/cli/output.hpp"
+#include "cmd/client/login.hpp"
+#include "cmd/subcommands.hpp"
+
+#include <boost/json.hpp>
+
+#include <span>
+#include <sstream>
+
+namespace graftd {
+namespace {
+
+// Each with a space and `mark` before it.
+std::string marked_words(const boost::json::value& list, const std::string& mark = "") {
+  std::string text;
+  for (const boost::json::value& word : list.as_array()) {
+    text += " " + mark + std::string(word.as_string());
+  }
+  return text;
+}
+
+std::string or_dash(const std::string& words) { return words.empty() ? "-" : words.substr(1); }
+
+std::string users_text(const boost::json::value& body) {
+  std::vector<Row> rows = {{"USER", "PASSWORD", "ROLES"}};
+  for (const boost::json::value& user : body.at("users").as_array()) {
+    rows.push_back({cell(user, "name"),
+                    user.at("has_password").as_bool() ? "yes" : "no",
+                    or_dash(marked_words(user.at("roles")))});
+  }
+  return table(rows);
+}
+
+std::string roles_text(const boost::json::value& body) {
+  std::vector<Row> rows = {{"ROLE", "MAY"}};
+  for (const boost::json::value& role : body.at("roles").as_array()) {
+    rows.push_back({cell(role, "name"), rights_text(role)});
+  }
+  return table(rows);
+}
+
+std::string tokens_text(const boost::json::value& body) {
+  std::vector<Row> rows = {{"ID", "USER", "LOGIN", "ENDS"}};
+  for (const boost::json::value& token : body.at("tokens").as_array()) {
+    rows.push_back({cell(token, "id"),
+                    cell(token, "user"),
+                    token.at("of_login").as_bool() ? "yes" : "no",
+                    cell(token, "ends")});
+  }
+  return table(rows);
+}
+
+// Which of the verb's commands was typed, with as many operands as it takes. Throws BadUsage.
+std::string command_of(const ClientRun& run, const Manual& verb) {
+  std::string all;
+  for (const Manual& one : verb.commands) {
+    const std::size_t least = one.operands.empty() ? 1 : 2;
+    const std::size_t count = run.operands.size();
+    const bool fits = count == least || (count > least && one.operands.ends_with("...]"));
+    if (count == 0 || (fits && is_called(one, run.operands.front()))) {
+      return one.name;
+    }
+    all += (all.empty() ? "" : ", ") + one.name + (least == 1 ? "" : " ") + one.operands;
+  }
+  throw BadUsage(verb.name + " takes one of: " + all);
+}
+
+// "a,b" "c" as a, b and c.
+boost::json::array role_names(std::span<const std::string> words) {
+  boost::json::array names;
+  for (const std::string& word : words) {
+    std::istringstream parts(word);
+    for (std::string name; std::getline(parts, name, ',');) {
+      names.emplace_back(name);
+    }
+  }
+  return names;
+}
+
+boost::json::object rights_form(std::span<const std::string> words) {
+  boost::json::array read;
+  boost::json::array write;
+  boost::json::array rights;
+  for (const std::string& word : words) {
+    if (word.starts_with("read=") || word.starts_with("write=")) {
+      (word.front() == 'r' ? read : write).emplace_back(word.substr(word.find('=') + 1));
+    } else if (word == "observe" || word == "chaos" || word == "admin") {
+      rights.emplace_back(word);
+    } else {
+      throw BadUsage("\"" + word +
+                     "\" is no right; there are read=PREFIX, write=PREFIX, observe, chaos, admin");
+    }
+  }
+  return {{"read", read}, {"write", write}, {"rights", rights}};
+}
+
+int set_named(ClientRun& run, const std::string& folder, const boost::json::object& form) {
+  const std::string path = folder + percent_encode(run.operands[1]);
+  return report_write(run, run.caller.ask("PUT", path, "", serialize(form), Effect::write));
+}
+
+int remove_named(ClientRun& run, const std::string& folder, const std::string& name) {
+  const std::string path = folder + percent_encode(name);
+  return report_write(run, run.caller.ask("DELETE", path, "", "", Effect::write));
+}
+
+int manage_users(ClientRun& run) {
+  const std::string command = command_of(run, user_verb().manual);
+  if (command == "list") {
+    return report(run, run.caller.ask("GET", "/v1/users", "", "", Effect::read), users_text);
+  }
+  if (command == "remove") {
+    return remove_named(run, "/v1/users/", run.operands[1]);
+  }
+  boost::json::object form;
+  if (command == "password") {
+    form["password"] = read_password(run, run.operands[1]);
+  } else {
+    form["roles"] = role_names(std::span(run.operands).subspan(2));
+  }
+  return set_named(run, "/v1/users/", form);
+}
+
+int manage_roles(ClientRun& run) {
+  const std::string command = command_of(run, role_verb().manual);
+  if (command == "list") {
+    return report(run, run.caller.ask("GET", "/v1/roles", "", "", Effect::read), roles_text);
+  }
+  return command == "remove"
+             ? remove_named(run, "/v1/roles/", run.operands[1])
+             : set_named(run, "/v1/roles/", rights_form(std::span(run.operands).subspan(2)));
+}
+
+int manage_tokens(ClientRun& run) {
+  const std::string command = command_of(run, token_verb().manual);
+  if (command == "list") {
+    return report(run, run.caller.ask("GET", "/v1/tokens", "", "", Effect::read), tokens_text);
+  }
+  const std::string& name = run.operands[1];
+  if (command == "revoke") {
+    return remove_named(run, "/v1/tokens/", name.substr(0, name.find('.')));
+  }
+  boost::json::object form = {{"user", name}};
+  if (!run.options.roles.empty()) {
+    form["roles"] = role_names({&run.options.roles, 1});
+  }
+  if (run.options.ttl) {
+    form["ttl"] = std::to_string(*run.options.ttl / std::chrono::milliseconds(1)) + "ms";
+  }
+  return report(run,
+                run.caller.ask("POST", "/v1/tokens", "", serialize(form), Effect::write),
+                [](const boost::json::value& body) { return cell(body, "token") + "\n"; });
+}
+
+Manual removal_manual(const char* summary) {
+  return {.name = "remove",
+          .aliases = {"delete", "rm"},
+          .operands = "NAME",
+          .summary = summary,
+          .changes = true};
+}
+
+}  // namespace
+
+std::string rights_text(const boost::json::value& told) {
+  const bool has_ranges = !told.at("ranges").as_array().empty();
+  return or_dash(marked_words(told.at("read"), "read=") + marked_words(told.at("write"), "write=") +
+                 marked_words(told.at("rights")) + (has_ranges ? " (more with -o json)" : ""));
+}
+
+ClientVerb user_verb() {
+  return {{.name = "user",
+           .aliases = {"users"},
+           .operands = "[COMMAND]",
+           .summary = "people and programs, and their roles",
+           .text = "A user is known by a certificate with that name, by a token, or by a password.",
+           .examples = "graftd client user set ann shop observe\n"
+                       "graftd client user password ann",
+           .commands = {{.name = "list", .summary = "all of them"},
+                        {.name = "set",
+                         .operands = "NAME [ROLE...]",
+                         .summary = "make one, or give it these roles and no others",
+                         .changes = true},
+                        {.name = "password",
+                         .aliases = {"passwd"},
+                         .operands = "NAME",
+                         .summary = "ask for a new one, and end the logins of the old",
+                         .changes = true},
+                        removal_manual("with all its tokens")}},
+          manage_users};
+}
+
+ClientVerb role_verb() {
+  return {{.name = "role",
+           .aliases = {"roles"},
+           .operands = "[COMMAND]",
+           .summary = "what users may do",
+           .text = "Rights are read=PREFIX; write=PREFIX, which reads too; observe, for status and "
+                   "metrics; chaos, for faults; and admin, for everything. An empty PREFIX means "
+                   "all keys. The roles observe, chaos and admin are built in.",
+           .examples = "graftd client role set shop write=shop/ read=config/",
+           .commands = {{.name = "list", .summary = "all of them"},
+                        {.name = "set",
+                         .operands = "NAME [RIGHT...]",
+                         .summary = "make one, or give it these rights and no others",
+                         .changes = true},
+                        removal_manual("also from those who have it")}},
+          manage_roles};
+}
+
+ClientVerb token_verb() {
+  return {
+      {.name = "token",
+       .aliases = {"tokens"},
+       .operands = "[COMMAND]",
+       .summary = "secrets by which programs are known as a user",
+       .text = "A token is printed once; the cluster keeps only a hash. The first user with the "
+               "role admin closes the cluster: from then on strangers are refused.",
+       .flags = flags_of_verb("token"),
+       .examples = "graftd client -certs certs/admin token new admin -role admin\n"
+                   "graftd client -certs certs/admin token new till -role shop -ttl 720h",
+       .commands = {{.name = "list", .summary = "all of them, without their secrets"},
+                    {.name = "new",
+                     .aliases = {"create"},
+                     .operands = "USER",
+                     .summary = "make one and print it; with -role the user too",
+                     .changes = true},
+                    {.name = "revoke",
+                     .aliases = {"remove", "delete"},
+                     .operands = "ID",
+                     .summary = "now, with the watches that it has open",
+                     .changes = true}}},
+      manage_tokens};
+}
+
+}  // namespace graftd

@@ -1,0 +1,287 @@
+#include "net/access/visit.hpp"
+
+#include "core/characters.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace graftd {
+namespace {
+
+constexpr std::string_view bearer = "bearer ";  // RFC 6750 §2.1
+
+bool is_enough(const Rights& rights, Need need) {
+  switch (need) {
+    case Need::admin:
+    case Need::join:
+      break;
+    case Need::chaos:
+      return rights.admin || rights.chaos;
+    case Need::observe:
+      return rights.admin || rights.observe;
+    case Need::keys:
+      return rights.admin || !rights.grants.empty();
+    case Need::user:
+    case Need::nothing:
+      return true;
+  }
+  return rights.admin;
+}
+
+Refused stranger() {
+  return {ErrorCode::unauthenticated,
+          "this cluster wants to know who asks; show a certificate (-certs), or send a token "
+          "(GRAFTD_TOKEN, `graftd client login`, or Authorization: Bearer ID.SECRET)"};
+}
+
+Refused worthless_token() {
+  return {ErrorCode::unauthenticated,
+          "the token is wrong, was revoked, or has ended; `graftd client login` or an "
+          "administrator gives a new one"};
+}
+
+Refused may_not(const std::string& user, const std::string& what) {
+  return {ErrorCode::forbidden,
+          user + " may not " + what + "; an administrator can give a role that may"};
+}
+
+Answer answer_with(Outcome outcome) { return {.outcome = std::move(outcome)}; }
+
+}  // namespace
+
+Visit::Visit(Gate& gate, Visitor visitor, Need need, std::string what)
+    : gate_(gate), visitor_(std::move(visitor)), need_(need), what_(std::move(what)) {
+  std::string_view token = visitor_.authorization;
+  if (lower(std::string(token.substr(0, bearer.size()))) == bearer) {
+    token.remove_prefix(bearer.size());
+  }
+  if (const std::size_t dot = token.find('.'); dot != std::string_view::npos) {
+    token_id_ = token.substr(0, dot);
+    secret_ = token.substr(dot + 1);
+  }
+}
+
+// ---- who calls ----
+
+void Visit::admit(TakeAdmission done) {
+  if (need_ == Need::nothing || is_member()) {
+    return conclude(done);
+  }
+  const RosterInForce& in_force = gate_.in_force();
+  // What a node has applied when it starts may be from before the roster was closed.
+  const bool may_be_closed = !in_force.roster.closed && !gate_.was_ever_confirmed() &&
+                             gate_.warden().encryption() == Encryption::required &&
+                             !(is_certified() && need_ == Need::observe);
+  const bool may_be_new = in_force.roster.closed && !token_id_.empty() && find_token() == nullptr;
+  if (!may_be_closed && !may_be_new) {
+    return try_token(done);
+  }
+  gate_.search([self = shared_from_this(), done = std::move(done)](const Admission& failure) {
+    failure ? done(failure) : self->try_token(done);
+  });
+}
+
+void Visit::try_token(const TakeAdmission& done) {
+  const AccessToken* token = find_token();
+  if (token == nullptr || gate_.knows_secret(secret_, token->secret_hash).has_value()) {
+    return conclude(done);
+  }
+  gate_.try_secret(std::string(secret_),
+                   token->secret_hash,
+                   [self = shared_from_this(), done](const Admission& failure) {
+                     failure ? done(failure) : self->conclude(done);
+                   });
+}
+
+void Visit::conclude(const TakeAdmission& done) {
+  const AccessToken* token = find_token();
+  if (token != nullptr && gate_.knows_secret(secret_, token->secret_hash).value_or(false)) {
+    user_ = token->user;
+  } else if (!has_token() && is_certified()) {
+    user_ = visitor_.certified->name;
+  }
+  if (Admission refusal = judge()) {
+    return done(refuse(*std::move(refusal)));
+  }
+  if (is_administrative(need_) && !gate_.stands_open()) {
+    audit(what_);
+  }
+  done(std::nullopt);
+}
+
+const AccessToken* Visit::find_token() {
+  const auto& tokens = gate_.in_force().roster.tokens;
+  const auto found = tokens.find(token_id_);
+  const bool holds = found != tokens.end() &&
+                     (!found->second.ends || gate_.outlets().wall() < *found->second.ends);
+  return holds ? &found->second : nullptr;
+}
+
+// Nodes find each other, and join, before they know any roster.
+bool Visit::is_member() const {
+  return is_certified() && visitor_.certified->member && !has_token() &&
+         (need_ == Need::join || need_ == Need::observe);
+}
+
+// ---- what its route needs ----
+
+Admission Visit::judge() {
+  if (need_ == Need::nothing || is_member()) {
+    return std::nullopt;
+  }
+  if (!gate_.in_force().roster.closed) {
+    const bool wants_certificate =
+        is_administrative(need_) && gate_.warden().encryption() == Encryption::required;
+    if (wants_certificate && !is_certified()) {
+      return Refused{ErrorCode::unauthenticated,
+                     "until this cluster has an administrator, that is for those who show a "
+                     "certificate: -certs DIR/admin"};
+    }
+    return std::nullopt;
+  }
+  if (has_token() && (user_.empty() || find_token() == nullptr)) {
+    return worthless_token();
+  }
+  return user_.empty() ? stranger() : judge_user(gate_.in_force());
+}
+
+Admission Visit::judge_user(const RosterInForce& in_force) const {
+  const auto rights = in_force.rights.find(user_);
+  if (rights == in_force.rights.end()) {
+    return Refused{ErrorCode::forbidden,
+                   "the certificate is that of " + user_ +
+                       ", who is no user; an administrator makes one: graftd client user set " +
+                       user_ + " ROLE"};
+  }
+  if (is_enough(rights->second, need_)) {
+    return std::nullopt;
+  }
+  const std::string right(name_of(need_ == Need::join ? Need::admin : need_));
+  return may_not(
+      user_,
+      need_ == Need::keys ? "read or write any key" : "do that, which needs the right " + right);
+}
+
+// ---- the keys that it reaches ----
+
+void Visit::ask(Asking&& asking) {
+  if (gate_.stands_open() || is_member() || !goes_to_leader(asking.request) ||
+      gate_.is_confirmed()) {
+    return judge_request(std::move(asking));
+  }
+  const Instant deadline = asking.deadline;
+  // The roster that comes may be the first that has its token.
+  auto identified = [self = shared_from_this(),
+                     asking = std::move(asking)](const Admission& refusal) mutable {
+    refusal ? asking.done(answer_with(*refusal)) : self->judge_request(std::move(asking));
+  };
+  gate_.confirm(deadline,
+                [self = shared_from_this(),
+                 next = TakeAdmission(std::move(identified))](const Admission& failure) {
+                  const bool is_new = self->has_token() && self->user_.empty();
+                  is_new && !failure ? self->try_token(next) : next(failure);
+                });
+}
+
+// Null: it may reach all keys. Good until the gate is asked for its roster again.
+const Rights* Visit::limited_rights() {
+  static const Rights none;
+  const RosterInForce& in_force = gate_.in_force();
+  const auto found = in_force.rights.find(user_);
+  const Rights& rights = found == in_force.rights.end() ? none : found->second;
+  return in_force.roster.closed && !rights.admin ? &rights : nullptr;
+}
+
+Admission Visit::judge_keys(const KeyReach& reach) {
+  Admission refusal = judge();
+  const Rights* rights = refusal ? nullptr : limited_rights();
+  const auto trespass = rights == nullptr ? std::nullopt : trespass_of(*rights, reach);
+  return trespass ? may_not(user_, *trespass) : refusal;
+}
+
+void Visit::judge_request(Asking&& asking) {
+  const auto* join = std::get_if<JoinRequest>(&asking.request);
+  if (join != nullptr && is_member() && join->id.text != user_) {
+    return gate_.answer(
+        refuse({ErrorCode::forbidden,
+                "the certificate is that of " + user_ + ", so it cannot join as " + join->id.text}),
+        std::move(asking.done));
+  }
+  KeyReach reach = reach_of(asking.request);
+  if (Admission refusal = judge_keys(reach)) {
+    return gate_.answer(refuse(*std::move(refusal)), std::move(asking.done));
+  }
+  judge_leases(std::move(asking), std::move(reach));
+}
+
+// One after the other. The refusal names no key: what a lease holds is not for everybody to know.
+void Visit::judge_leases(Asking&& asking, KeyReach reach) {
+  if (reach.leases.empty() || limited_rights() == nullptr) {
+    return pass_on(std::move(asking));
+  }
+  const LeaseId lease = reach.leases.extract(reach.leases.begin()).value();
+  const Instant deadline = asking.deadline;
+  auto go_on = [self = shared_from_this(), asking = std::move(asking), reach = std::move(reach)](
+                   const Answer& answer) mutable {
+    const auto* report = std::get_if<LeasesReport>(&answer.outcome);
+    if (report == nullptr && !std::holds_alternative<Missing>(answer.outcome)) {
+      return asking.done(answer);
+    }
+    const Rights* rights = self->limited_rights();
+    const auto is_own = [&](const LeaseReport& one) {
+      return std::ranges::all_of(one.keys, [&](const std::string& key) {
+        return (reach.shows_leases ? may_read : may_write)(*rights, only(key));
+      });
+    };
+    if (report != nullptr && rights != nullptr && !std::ranges::all_of(report->leases, is_own)) {
+      return asking.done(
+          answer_with(self->refuse(may_not(self->user_, "reach all keys of that lease"))));
+    }
+    reach.shows_leases ? asking.done(answer)
+                       : self->judge_leases(std::move(asking), std::move(reach));
+  };
+  gate_.outlets().ask(LeasesRequest{.lease = lease}, deadline, {}, std::move(go_on));
+}
+
+// A watch waits for long: what it is told has to be allowed still.
+void Visit::pass_on(Asking&& asking) {
+  if (std::holds_alternative<WatchRequest>(asking.request)) {
+    asking.done = [self = shared_from_this(),
+                   reach = reach_of(asking.request),
+                   done = std::move(asking.done)](const Answer& answer) {
+      const Admission refusal = self->judge_keys(reach);
+      refusal ? done(answer_with(self->refuse(*refusal))) : done(answer);
+    };
+  }
+  gate_.outlets().ask(
+      std::move(asking.request), asking.deadline, std::move(asking.by), std::move(asking.done));
+}
+
+// ---- what becomes of it ----
+
+void Visit::on_lost(std::function<void(const Refused&)> lost) {
+  if (!std::exchange(lost_, std::move(lost))) {
+    gate_.remember(shared_from_this());
+  }
+}
+
+void Visit::judge_again() {
+  if (const Admission refusal = lost_ ? judge() : std::nullopt) {
+    std::exchange(lost_, nullptr)(refuse(*refusal));
+  }
+}
+
+Refused Visit::refuse(Refused refusal) {
+  const std::string why = refusal.message.substr(0, refusal.message.rfind("; "));  // not the advice
+  gate_.warden().audit({.who = user_, .from = visitor_.remote, .what = what_, .why = why},
+                       gate_.outlets().now());
+  return refusal;
+}
+
+void Visit::audit(std::string done) {
+  gate_.warden().audit(
+      {.who = user_, .from = visitor_.remote, .what = std::move(done), .allowed = true},
+      gate_.outlets().now());
+}
+
+}  // namespace graftd

@@ -1,0 +1,153 @@
+"""Users, roles and tokens in a cluster that lives: revoked, restarted, restored, asked by etcdctl."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+import unittest
+
+from harness import (EVENTS, Cluster, http_connection, request, run_client, run_graftd, serial,
+                     wait_until)
+
+PASSWORD = b"correct horse"
+
+
+def do(cluster, words, stdin=b""):
+    done = cluster.client(*words.split(), stdin=stdin)
+    assert done.returncode == 0, done.stderr
+    return done.stdout.decode().strip()
+
+
+def close(cluster):
+    """The token of a user who may write below shop/."""
+    do(cluster, "user set admin admin")
+    do(cluster, "role set shop write=shop/")
+    return do(cluster, "token new till -role shop")
+
+
+def status_of(node, token, method="PUT", path="/v1/kv/shop/a", **headers):
+    headers |= {"Authorization": "Bearer " + token} if token else {}
+    try:
+        return request(node.http_port, method, path, "", 8, headers, node.cluster.tls("anybody")).status
+    except OSError:
+        return None
+
+
+class Users(unittest.TestCase):
+    def test_no_stranger_becomes_the_first_administrator(self):
+        for secure in (False, True):
+            with Cluster(1, secure=secure) as cluster:
+                done = run_client("-endpoints", cluster.start().endpoints(), *cluster.credentials("anybody"),
+                                  "token", "new", "eve", "-role", "admin")
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(b"certificate", done.stderr)
+                self.assertEqual(status_of(cluster.nodes[0], ""), 200)
+
+    def test_it_is_closed_from_the_first_answer_on(self):
+        """Of a node that is sent the state, one that reads it from its disk, and one of a backup."""
+        def is_closed(node):
+            self.assertEqual(401, wait_until("an answer", lambda: {503: None}.get(
+                status := status_of(node, ""), status), pause_s=0))
+            wait_until("a write", lambda: status_of(node, token) == 200)
+
+        flags = ("-snapshot-threshold", "1", "-trailing-logs", "1", "-snapshot-interval", "100ms")
+        with Cluster(3, flags, secure=True) as cluster:
+            first, joiner, restored = cluster.nodes
+            first.start()
+            token = close(cluster)
+            index = first.status()["commit"]
+            wait_until("a compacted log", lambda: first.put("a", "1") and first.status()["log_first"] > index)
+            is_closed(joiner.start("-join", f"127.0.0.1:{first.http_port}"))
+            first.kill()
+            is_closed(first.start())
+            self.assertEqual(first.ask("DELETE", "/v1/kv?prefix=").status, 200)
+            self.assertEqual(do(cluster, "ls"), "")
+            backup = os.path.join(cluster.directory, "backup")
+            do(cluster, "snapshot save " + backup)
+            run_graftd("restore", "-id", restored.id, backup, restored.directory).check_returncode()
+            is_closed(restored.start())
+
+    def test_the_audit_tells_all_and_no_secret_is_kept(self):
+        with Cluster(1, (*EVENTS, "-trace", "full"), secure=True) as cluster:
+            node, token = cluster.start().nodes[0], close(cluster)
+
+            def person(*words, stdin=b""):
+                return run_client("-endpoints", cluster.endpoints(), *cluster.credentials("anybody"), *words,
+                                  stdin=stdin, environment={"XDG_STATE_HOME": cluster.directory}).returncode
+
+            do(cluster, "user password till", PASSWORD)
+            self.assertEqual(person("login", PASSWORD, stdin=b"till"), 1)
+            self.assertEqual(person("login", "till", stdin=PASSWORD), 0)
+            self.assertEqual((person("put", "shop/a", "1"), person("put", "bank", "1")), (0, 1))
+            self.assertEqual(person("lock", "shop/door", "--", "true"), 0)
+            self.assertEqual((person("logout"), person("get", "shop/a")), (0, 1))
+            self.assertEqual(status_of(node, token, Origin="https://evil.example"), 403)
+            self.assertEqual(node.ask("DELETE", "/v1/tokens/" + token).status, 200)
+            self.assertEqual(request(node.http_port, "GET", "/v1/status").status, 400)
+            self.assertEqual(node.ask("DELETE", "/v1/users/admin").status, 409)
+            node.terminate()
+            for line in (r"allowed admin from 127.0.0.1:\d+: made user admin with admin; closed the cluster",
+                         r'refused till from .*: till may not write "bank"',
+                         r"refused a stranger from .*: POST /v1/login: the name or the password",
+                         r"refused a stranger from .*: a connection",
+                         r"allowed admin .*: removed token " + token.split(".")[0]):
+                self.assertRegex(node.errors(), line)
+            events = map(json.loads, pathlib.Path(node.log_path("out")).read_text().splitlines())
+            self.assertEqual(sum(event.get("mod") == "audit" for event in events), node.errors().count("audit: "))
+            for file in filter(pathlib.Path.is_file, pathlib.Path(cluster.directory).rglob("*")):
+                for secret in (PASSWORD, token.split(".")[1].encode()):
+                    self.assertFalse(secret in file.read_bytes(), file)
+
+    @unittest.skipUnless(shutil.which("etcdctl"), "there is no etcdctl here: apt-get install etcd-client")
+    def test_the_guide_of_etcd_works(self):
+        with Cluster(1, secure=True) as cluster:
+            def etcdctl(words):
+                folder = cluster.certs("admin")
+                own = [] if "--user" in words else [f"--cert={folder}/tls.crt", f"--key={folder}/tls.key"]
+                return subprocess.run(
+                    ["etcdctl", f"--endpoints=https://{cluster.endpoints()}", f"--cacert={folder}/ca.crt", *own,
+                     *words.split()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                    stderr=subprocess.STDOUT, text=True, timeout=30, check=False).stdout
+
+            cluster.start()
+            root, ann = "--user root:rootsecret ", "--user ann:annsecret "
+            for words, told in (
+                    ("user add root:rootsecret", "created"), ("user add ann:annsecret", "created"),
+                    ("user add ann:annsecret", "user name already exists"), ("role add app", "created"),
+                    ("role grant-permission app --prefix readwrite app/", "updated"),
+                    ("role grant-permission app read one", "updated"), ("user grant-role ann app", "granted"),
+                    ("auth enable", "Authentication Enabled"), ("get app/a", "permission denied"),
+                    (ann + "put app/a blue", "OK"), (ann + "get --prefix app/", "blue"),
+                    (ann + "put one 1", "permission denied"), (ann + "watch two", "permission denied"),
+                    (ann + "lock app/lock echo held", "held"), (ann + "endpoint health", "is healthy"),
+                    ("--user ann:wrong get one", "authentication failed"),
+                    (root + "role get app", "[app/, app0) (prefix app/)"), (root + "user get ann", "Roles: app"),
+                    (root + "role revoke-permission app --prefix app/", "revoked"),
+                    (ann + "get app/a", "permission denied"), (root + "user revoke-role ann app", "revoked"),
+                    (root + "role delete app", "deleted"), (root + "user delete ann", "deleted"),
+                    (root + "auth disable", "Authentication Disabled"), ("get app/a", "blue")):
+                self.assertIn(told, etcdctl(words), words)
+            self.assertEqual(do(cluster, "token list").count("root"), 1)
+
+
+@serial
+class Revocation(unittest.TestCase):
+    def test_streams_end_within_a_second_on_every_member(self):
+        watches = (("GET", "/v1/watch?key=shop/a", None, b"unauthenticated"),
+                   ("POST", "/v3/watch", '{"create_request":{"key":"c2hvcC9h"}}', b"invalid auth token"))
+        with Cluster(flags=("-http-threads", "2"), secure=True) as cluster:
+            token, streams = close(cluster.start()), []
+            for node in cluster.nodes:
+                for method, path, body, end in watches:
+                    connection = http_connection(node.http_port, 8, cluster.tls("anybody"))
+                    connection.request(method, path, body, {"Authorization": "Bearer " + token})
+                    stream = connection.getresponse()
+                    self.assertNotIn(end, stream.readline())
+                    streams.append((stream, end))
+            began = time.monotonic()
+            do(cluster, "token revoke " + token)
+            for stream, end in streams:
+                self.assertIn(end, stream.read())
+            self.assertLess(time.monotonic() - began, 1)
