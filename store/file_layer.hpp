@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+struct sqlite3_file;
+
+namespace graftd {
+
+// What stands between SQLite and one of its files, and decides when bytes are written and synced.
+// Only SQLite calls it, and gets its own codes back.
+class FileLayer {
+ public:
+  explicit FileLayer(sqlite3_file& real) : real_(real) {}
+
+  virtual ~FileLayer() = default;
+
+  virtual int write(std::string_view bytes, std::int64_t offset);
+  virtual int sync(int flags);
+  // Before the file is read, measured, cut, synced or closed; if this fails, so does that.
+  virtual int settle();
+
+ private:
+  sqlite3_file& real_;
+};
+
+using MakeFileLayer = std::unique_ptr<FileLayer> (*)(sqlite3_file& real);
+
+// The name of a VFS of SQLite: the files of the default one, each behind a layer of this `kind`.
+const char* layered_files(const std::string& kind, MakeFileLayer make);
+
+}  // namespace graftd
