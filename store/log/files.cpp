@@ -4,6 +4,7 @@
 #include "core/entry.hpp"
 #include "store/data_directory.hpp"
 #include "store/database_file.hpp"
+#include "store/gathered_files.hpp"
 #include "store/log/starts.hpp"
 #include "store/log/wal.hpp"
 
@@ -108,7 +109,8 @@ std::unique_ptr<CheckedLog> open_database(const DataDirectory& directory) {
       directory,
       "raft.db",
       [&] {
-        Database database(directory.real_path_of("raft.db"));
+        Database database(
+            directory.real_path_of("raft.db"), Database::Kind::existing, gathered_files());
         check_format(database);
         log = std::make_unique<CheckedLog>(std::move(database));
         log->stored = read_log(log->statements);

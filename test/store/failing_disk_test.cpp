@@ -107,7 +107,7 @@ TEST_CASE("D1, D5, D11, S18: power cuts lose nothing that was reported durable")
       CAPTURE(i);
       CAPTURE(round);
       const ChildEnd end =
-          live_through(life, DiskFault::power_cut, 1 + random.below(120), random.next());
+          live_through(life, DiskFault::power_cut, 1 + random.below(60), random.next());
       cuts += end.exit_code == power_cut_exit_code ? 1 : 0;
       REQUIRE((end.exit_code == 0 || end.exit_code == power_cut_exit_code));
     }
@@ -119,13 +119,13 @@ TEST_CASE("D2, D7: the first failed sync or write is the last thing a node does"
   Random random(2);
   int stopped = 0;
   int refused = 0;
-  for (int i = 0; i < 40; ++i) {
+  for (int i = 0; i < 60; ++i) {
     const Scratch scratch;
     Life life{.path = scratch / "data", .model = {}, .batch = some_batch};
     live_through(life, DiskFault::power_cut, 100'000, 0);
     const DiskFault fault = i % 2 == 0 ? DiskFault::failed_sync : DiskFault::failed_write;
     CAPTURE(i);
-    const std::uint64_t operations = fault == DiskFault::failed_sync ? 18 : 90;
+    constexpr std::uint64_t operations = 18;  // of either kind: a commit is one write and one sync
     const ChildEnd end = live_through(life, fault, 1 + random.below(operations), random.next());
     CAPTURE(end.errors);
     REQUIRE((end.signal == SIGABRT || end.exit_code <= 1));
