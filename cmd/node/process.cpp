@@ -50,11 +50,16 @@ std::string start_sentence(const NodeOptions& options,
          to_string(options.raft_advertised);
 }
 
+Instant instant_now() {
+  return Instant(
+      std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
+}
+
 }  // namespace
 
 Moment moment_now() {
-  using std::chrono::duration_cast, std::chrono::steady_clock, std::chrono::system_clock;
-  return {Instant(duration_cast<Duration>(steady_clock::now().time_since_epoch())),
+  using std::chrono::duration_cast, std::chrono::system_clock;
+  return {instant_now(),
           WallInstant(duration_cast<Duration>(system_clock::now().time_since_epoch()))};
 }
 
@@ -145,7 +150,7 @@ NodeHttpOutlets NodeProcess::State::http_outlets() {
         503, "unavailable", refusal_while_opening().message, {.leader = {}, .retryable = true});
   };
   NodeHttpOutlets out{
-      .now = [] { return moment_now().mono; },
+      .now = instant_now,
       .turned = [this] { return opening ? moment_now().mono : turned.load(); },
       .ask =
           [this](Request request, Instant deadline, AskedBy by, OpenRequests::Done done) {
@@ -292,12 +297,7 @@ void NodeProcess::State::ask(Request request,
 
 void NodeProcess::State::tick_at(Instant at) {
   tick_due = at;
-  tick_timer.expires_at(std::chrono::steady_clock::time_point(at.time_since_epoch()));
-  tick_timer.async_wait([this](error_code error) {
-    if (!error) {
-      replica_loop->tick();
-    }
-  });
+  tick_alarm.set(at);
 }
 
 // A server without a configuration keeps the contacts it was told of when it joined.

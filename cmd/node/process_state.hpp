@@ -8,6 +8,7 @@
 #include "cmd/node/membership.hpp"
 #include "cmd/node/process.hpp"
 #include "cmd/node/replica_loop.hpp"
+#include "net/alarm.hpp"
 #include "net/events/stream.hpp"
 #include "net/histogram.hpp"
 #include "net/metrics/process.hpp"
@@ -71,7 +72,7 @@ struct NodeProcess::State {
   std::atomic<bool> opening = false;  // there is no replica yet, nor anything that belongs to it
   boost::asio::io_context loop{1};
   boost::asio::signal_set signals{loop};
-  boost::asio::steady_timer tick_timer{loop};
+  Alarm tick_alarm{loop, [this] { replica_loop->tick(); }};
   boost::asio::steady_timer statistics_timer{loop};
   boost::asio::steady_timer end_timer{loop};
   OpenRequests requests;
