@@ -130,6 +130,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   void go_on_as_http2();
 
   void read();
+  void read_soon();
   bool awaits_request() const;
   void sample_wait();
   void on_sample(boost::system::error_code ec);

@@ -183,6 +183,10 @@ void HttpSession::on_written() {
   phase_ = Phase::idle;
   moved_ = now;
   deadline_ = now + state_->options.idle_timeout;
+  const bool others_wait = state_->load->in_flight_requests > 0;
+  if (others_wait && buffer_.size() == 0) {
+    return read_soon();
+  }
   serve();
 }
 

@@ -4,8 +4,10 @@
 #include "net/http/session.hpp"
 
 #include <boost/asio/bind_allocator.hpp>
+#include <boost/asio/post.hpp>
 
 #include <algorithm>
+#include <utility>
 
 namespace graftd {
 
@@ -30,6 +32,17 @@ void HttpSession::read() {
           [self = shared_from_this()](boost::system::error_code ec, std::size_t size) {
             self->on_read(ec, size);
           }));
+}
+
+// Asio tries each read at once, and right behind an answer that finds nothing. Behind all answers
+// of this turn it holds none of them up, and often finds the next request.
+void HttpSession::read_soon() {
+  if (!std::exchange(reading_, true)) {
+    boost::asio::post(
+        state_->loop,
+        boost::asio::bind_allocator(read_memory_.allocator(),
+                                    [self = shared_from_this()] { self->on_read({}, 0); }));
+  }
 }
 
 bool HttpSession::awaits_request() const {
