@@ -267,20 +267,23 @@ bool wants_websocket(const HeadParser& parser) {
   return upgrade != nullptr && equal_ignoring_case(*upgrade, "websocket");
 }
 
-void append_clean(std::string& out, std::string_view text) {
-  const auto begin = static_cast<std::ptrdiff_t>(out.size());
-  out.append(text);
-  std::replace_if(
-      out.begin() + begin,
-      out.end(),
-      [](char c) { return static_cast<std::uint8_t>(c) < 0x20 || c == 0x7f; },
-      ' ');
-}
+char clean(char c) { return static_cast<std::uint8_t>(c) < 0x20 || c == 0x7f ? ' ' : c; }
 
+// Room is made once: to append each of the small parts costs more than their bytes.
 void append_headers(std::string& out, const HttpHeaders& headers) {
+  constexpr std::string_view line_break = "\r\n";
+  constexpr std::string_view colon = ": ";
+  std::size_t size = 0;
   for (const auto& [name, value] : headers) {
-    out.append("\r\n", 2).append(name).append(": ", 2);
-    append_clean(out, value);
+    size += line_break.size() + name.size() + colon.size() + value.size();
+  }
+  out.resize(out.size() + size);
+  char* at = out.data() + out.size() - size;
+  for (const auto& [name, value] : headers) {
+    at = std::ranges::copy(line_break, at).out;
+    at = std::ranges::copy(name, at).out;
+    at = std::ranges::copy(colon, at).out;
+    at = std::ranges::transform(value, at, clean).out;
   }
 }
 
