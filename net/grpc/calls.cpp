@@ -136,6 +136,7 @@ void GrpcConnection::on_next(const std::shared_ptr<GrpcStream>& stream, GrpcNext
     return end_because("does not take its answers");
   }
   answer(*stream);
+  note_sent(stream->out.size());
 }
 
 void GrpcConnection::end_call(GrpcStream& stream, GrpcStatus status) {

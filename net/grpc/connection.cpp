@@ -116,6 +116,9 @@ void GrpcConnection::make_session() {
         if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
           of(self).on_head(id);
         }
+        if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
+          of(self).on_ping(frame->ping.opaque_data);
+        }
         const bool carries = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
         if (carries && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
           of(self).on_end(id);
@@ -127,14 +130,19 @@ void GrpcConnection::make_session() {
         of(self).on_close(id);
         return 0;
       });
+  open_session(*callbacks);
+  nghttp2_session_callbacks_del(callbacks);
+}
+
+void GrpcConnection::open_session(const nghttp2_session_callbacks& callbacks) {
   // Some clients in Go give a whole URL as :authority, which nghttp2's own check refuses; what a
   // call needs of its head, GrpcHeadReader looks at.
   nghttp2_option* options = nullptr;
   nghttp2_option_new(&options);
   nghttp2_option_set_no_http_messaging(options, 1);
-  nghttp2_session_server_new2(&session_, callbacks, this, options);
+  nghttp2_option_set_no_auto_ping_ack(options, 1);
+  nghttp2_session_server_new2(&session_, &callbacks, this, options);
   nghttp2_option_del(options);
-  nghttp2_session_callbacks_del(callbacks);
 }
 
 void GrpcConnection::read() {

@@ -3,6 +3,7 @@
 #include "net/grpc/call.hpp"
 #include "net/http/takeover.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -22,6 +23,8 @@ struct GrpcLimits {
   std::size_t untaken_bytes_max = 256 << 20;
   // Parts of messages that are not whole; beyond it the connection ends.
   std::size_t unheard_bytes_max = 64 << 20;
+  // Between the echoes of two pings, while little is sent (net/grpc/pings.cpp).
+  Duration echo_pause = std::chrono::milliseconds(50);
   // Told why a connection was ended; from any thread that serves.
   std::function<void(const std::string& sentence)> say;
 };

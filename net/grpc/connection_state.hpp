@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <nghttp2/nghttp2.h>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,7 +20,7 @@ namespace graftd {
 
 nghttp2_nv http2_field(std::string_view name, std::string_view value);
 
-// Frames and the socket are connection.cpp's, the calls calls.cpp's.
+// Frames and the socket are connection.cpp's, the calls calls.cpp's, pings pings.cpp's.
 class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<GrpcConnection> {
  public:
   GrpcConnection(HttpTakeover taken, const GrpcLimits& limits, GrpcOpen open)
@@ -43,6 +44,7 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   using Streams = std::map<std::int32_t, std::shared_ptr<GrpcStream>>;
 
   void make_session();
+  void open_session(const nghttp2_session_callbacks& callbacks);
   void read();
   void take(std::string_view bytes);
   void speak_later();
@@ -54,6 +56,11 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   void on_data(std::int32_t id, std::string_view bytes);
   void on_end(std::int32_t id);
   void on_close(std::int32_t id);
+
+  static constexpr std::size_t ping_bytes = 8;
+  void on_ping(std::span<const std::uint8_t, ping_bytes> bytes);
+  void echo_ping();
+  void note_sent(std::size_t bytes);
 
   void hear(const std::shared_ptr<GrpcStream>& stream);
   bool has_room() const;
@@ -87,6 +94,11 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   std::size_t in_work_ = 0;
   std::size_t untaken_ = 0;
   std::size_t unheard_ = 0;
+
+  std::optional<std::array<std::uint8_t, ping_bytes>> ping_;  // that waits for its echo
+  HttpTimer echo_timer_{socket_.get_executor()};
+  HttpClock::time_point echo_due_;
+  std::size_t sent_since_echo_ = 0;
 
   std::array<char, read_bytes> in_;
   std::string out_;

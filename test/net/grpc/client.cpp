@@ -51,6 +51,11 @@ GrpcClient::GrpcClient(std::uint16_t port) : raw_(port) {
         test::of(self).of(id).ended = true;
         return 0;
       });
+  nghttp2_session_callbacks_set_on_frame_recv_callback(
+      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
+        test::of(self).echoes_ += frame->hd.type == NGHTTP2_PING ? 1 : 0;
+        return 0;
+      });
   nghttp2_session_client_new(&session_, callbacks, this);
   nghttp2_session_callbacks_del(callbacks);
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
@@ -113,12 +118,16 @@ bool GrpcClient::send() {
   return out.empty() || raw_.send(out);
 }
 
+bool GrpcClient::receive() {
+  const std::string in = raw_.receive_some();
+  return !in.empty() &&
+         nghttp2_session_mem_recv(
+             session_, reinterpret_cast<const std::uint8_t*>(in.data()), in.size()) >= 0;
+}
+
 bool GrpcClient::await(std::int32_t call, std::size_t bytes) {
   while (send() && !of(call).ended && of(call).body.size() < bytes) {
-    const std::string in = raw_.receive_some();
-    if (in.empty() ||
-        nghttp2_session_mem_recv(
-            session_, reinterpret_cast<const std::uint8_t*>(in.data()), in.size()) < 0) {
+    if (!receive()) {
       return false;
     }
   }

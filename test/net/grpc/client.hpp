@@ -33,6 +33,13 @@ class GrpcClient {
   // ended first.
   bool await(std::int32_t call, std::size_t bytes = ~std::size_t{0});
 
+  void ping() { nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr); }
+
+  int echoes() const { return echoes_; }
+
+  // Reads what comes next; false: the connection has ended.
+  bool receive();
+
   GrpcResult& of(std::int32_t call) { return results_[call]; }
 
   RawClient& raw() { return raw_; }
@@ -42,6 +49,7 @@ class GrpcClient {
   nghttp2_session* session_ = nullptr;
   std::map<std::int32_t, GrpcResult> results_;
   std::map<std::int32_t, std::string> bodies_;
+  int echoes_ = 0;
 };
 
 }  // namespace graftd::test

@@ -112,6 +112,30 @@ TEST_CASE("a call goes on for as long as both want") {
   CHECK(server.http.eventually([&] { return server.living == 0; }));
 }
 
+TEST_CASE("a ping right after an echo waits for another one, or until much is sent") {
+  GrpcServer server({.echo_pause = std::chrono::hours(1)});
+  GrpcClient client(server.port());
+  const auto echoes_after_ping_and = [&](std::size_t bytes) {
+    client.ping();
+    REQUIRE(client.await(client.call("/echo", frame_grpc_message(std::string(bytes, 'a')))));
+    return client.echoes();
+  };
+  CHECK(echoes_after_ping_and(1) == 1);
+  CHECK(echoes_after_ping_and(1) == 1);
+  CHECK(echoes_after_ping_and(1) == 3);
+  CHECK(echoes_after_ping_and(40'000) == 4);
+}
+
+TEST_CASE("each ping is echoed, also when nothing else happens") {
+  GrpcServer server;
+  GrpcClient client(server.port());
+  client.ping();
+  client.ping();
+  while (client.send() && client.echoes() < 2 && client.receive()) {
+  }
+  CHECK(client.echoes() == 2);
+}
+
 TEST_CASE("who calls what there is not, or sends no message, is told in the header alone") {
   GrpcServer server;
   GrpcClient client(server.port());
