@@ -10,7 +10,8 @@ namespace {
 
 // Who reads and writes meanwhile waits for no more than one of them to be put together.
 constexpr std::uint64_t piece_bytes = 256 << 10;
-constexpr std::uint64_t piece_keys_max = 2000;
+// A key that was written since the backup began is followed back, write by write.
+constexpr std::uint64_t piece_keys_max = 500;
 constexpr Duration patience = std::chrono::seconds(10);
 
 }  // namespace
