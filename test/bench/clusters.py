@@ -8,11 +8,13 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from harness import Ports, wait_until  # noqa: E402
+from harness import Ports, graftd, wait_until  # noqa: E402
 
+PROGRAM = graftd()
 START_S = 30
 
 
@@ -24,6 +26,12 @@ def ask(url, body=None, timeout=2):
 
 def encoded(text):
     return base64.b64encode(text.encode()).decode()
+
+
+def cpu_s_of(process):
+    with open(f"/proc/{process}/stat", encoding="ascii") as stat:
+        fields = stat.read().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 class Cluster:
@@ -87,12 +95,19 @@ class Cluster:
 
     def cpu_s(self):
         """User and system time of all nodes."""
-        ticks = 0
-        for node in self.running():
-            with open(f"/proc/{self.processes[node].pid}/stat", encoding="ascii") as stat:
-                fields = stat.read().rpartition(")")[2].split()
-                ticks += int(fields[11]) + int(fields[12])
-        return ticks / os.sysconf("SC_CLK_TCK")
+        return sum(cpu_s_of(self.processes[node].pid) for node in self.running())
+
+    def loop_cpu_s(self, node):
+        """The same of a node's first thread."""
+        pid = self.processes[node].pid
+        return cpu_s_of(f"{pid}/task/{pid}")
+
+    def await_rest(self, seconds):
+        """Until the nodes have done next to nothing for so long."""
+        before = float("-inf")
+        while (now := self.cpu_s()) > before + 0.015 + seconds / 50:
+            before = now
+            time.sleep(seconds)
 
     def disk_bytes(self):
         """Of one node."""
@@ -110,8 +125,8 @@ class Graftd(Cluster):
         """For wrk, in Lua: read the keys that begin so."""
         return f"wrk.path = '/v1/kv?prefix={prefix}'\n"
 
-    def __init__(self, program, *flags, name="graftd"):
-        super().__init__(name)
+    def __init__(self, program, *flags, name="graftd", count=3):
+        super().__init__(name, count)
         self.program = program
         self.flags = flags
 

@@ -4,14 +4,18 @@
 Usage: scripts/bench.sh [--rounds N] [--seconds N] [--only PART[,PART]] [--write]
   --rounds N    of each line (default 3)
   --seconds N   that a round measures, after one second of warming up (default 5)
-  --only PART   of machine, rates, values, gaps, memory, keys, snapshots, idle, trace; else all
+  --only PART   of machine, rates, values, ranges, gaps, memory, keys, snapshots, idle, trace,
+                watches, leases, backup, grpc; else all
   --write       the table goes into docs/internals/benchmarks.md as well
+The part grpc needs etcd's own tool `benchmark`, named by ETCD_BENCHMARK.
+
+   or: scripts/bench.sh --beside PATH [--beside PATH] [--rounds N] [--seconds N] [--only PART[,PART]]
+Beside other builds of graftd instead: 36 rounds of 0.15 s, four minutes for two of them.
+  --only PART   of puts, gets, keys; else the first two
 """
 
 import argparse
-import json
 import os
-import re
 import signal
 import statistics
 import subprocess
@@ -20,60 +24,15 @@ import tempfile
 import threading
 import time
 
+import beside
 import clusters
-from harness import REPOSITORY, Vizor, graftd, wait_until
+import etcd_benchmark
+import large
+from clusters import PROGRAM
+from harness import REPOSITORY, Vizor, wait_until
+from loads import SteadyWrites, bench, fill, no_errors, wrk
 
-PROGRAM = graftd()
 REPORT = os.path.join(REPOSITORY, "docs", "internals", "benchmarks.md")
-
-
-def bench(cluster, endpoints, *flags, timeout="20s"):
-    """One run of the generator; its report."""
-    result = subprocess.run(
-        [PROGRAM, "client", "-endpoints", ",".join(endpoints), "-timeout", timeout, "-o", "json",
-         "bench", "-keep", "-api", cluster.api, *map(str, flags)],
-        capture_output=True, text=True, check=False, timeout=900)
-    if not result.stdout:
-        raise RuntimeError(f"{cluster.name}: {result.stderr}")
-    return json.loads(result.stdout)
-
-
-def no_errors(report):
-    if report["errors"]:
-        raise RuntimeError(f"errors in a row that must have none: {report['errors']}")
-    return report
-
-
-class SteadyWrites:
-    """500 writes a second by the leader for so long, beside what the context does; it ends when
-    they end."""
-
-    def __init__(self, cluster, keys, seconds):
-        self.work = threading.Thread(target=self.run, args=(cluster, keys, seconds))
-
-    def run(self, cluster, keys, seconds):
-        self.report = bench(cluster, [cluster.endpoint(cluster.leader())], "-rate", 500,
-                            "-connections", 16, "-keys", keys, "-duration", f"{seconds}s")
-
-    def __enter__(self):
-        self.report = None
-        self.work.start()
-        return self
-
-    def __exit__(self, *_):
-        self.work.join()
-
-    def p99_ms(self):
-        return no_errors(self.report)["writes"]["p99_us"] / 1000
-
-
-def wrk(url, *flags):
-    """Requests a second, all of which were answered well."""
-    out = subprocess.run(["wrk", "-t1", *flags, url], capture_output=True, text=True,
-                         check=True).stdout
-    if "Non-2xx" in out or "Socket errors" in out:
-        raise RuntimeError(out)
-    return float(re.search(r"Requests/sec:\s+([\d.]+)", out).group(1))
 
 
 class Table:
@@ -164,8 +123,7 @@ class Comparison:
         """All of 1,000 keys by one request, 16 at a time."""
         def measure(cluster):
             leader = cluster.endpoint(cluster.leader())
-            no_errors(bench(cluster, [leader], "-count", 1000, "-keys", 1000, "-distribution",
-                            "sequential"))
+            fill(cluster, 1000)
             with tempfile.NamedTemporaryFile("w", suffix=".lua") as script:
                 script.write(cluster.range_script("bench-"))
                 script.flush()
@@ -229,8 +187,7 @@ class Comparison:
             leader = [cluster.endpoint(cluster.leader())]
             rates = []
             for keys in (few, many):
-                no_errors(bench(cluster, leader, "-connections", 256, "-count", keys, "-keys", keys,
-                                "-distribution", "sequential"))
+                fill(cluster, keys, "-connections", 256)
                 time.sleep(3)  # a snapshot of them is no part of what is measured
                 rates.append(statistics.median(
                     no_errors(bench(cluster, leader, "-connections", 64, "-duration",
@@ -267,8 +224,7 @@ class Comparison:
         often = ("-snapshot-interval", "4s", "-snapshot-threshold", 1000)
         for kind, flags in (("each 4 s a", often), ("no", never)):
             with clusters.Graftd(PROGRAM, *map(str, flags)) as cluster:
-                no_errors(bench(cluster, [cluster.endpoint(cluster.leader())], "-connections", 256,
-                                "-count", keys, "-keys", keys, "-distribution", "sequential"))
+                fill(cluster, keys, "-connections", 256)
                 if flags is often:
                     wait_until("the snapshots", lambda: cluster.unsaved() < 1000, 120, 0.2)
                 with SteadyWrites(cluster, keys, 20) as writes:
@@ -295,9 +251,21 @@ class Comparison:
             self.table.add(f"put with trace {kind}, in relation to off",
                            statistics.median(ratios), digits=3)
 
+    def watches(self):
+        large.watches(self.table, self.options)
+
+    def leases(self):
+        large.leases(self.table, self.options)
+
+    def backup(self):
+        large.backup(self.table, self.options)
+
+    def grpc(self):
+        etcd_benchmark.compare(self.table, self.options)
+
 
 PARTS = ("machine", "rates", "values", "ranges", "gaps", "memory", "keys", "snapshots", "idle",
-         "trace")
+         "trace", "watches", "leases", "backup", "grpc")
 
 
 def versions():
@@ -328,10 +296,18 @@ def main():
     parser.add_argument("--seconds", type=int, default=5)
     parser.add_argument("--only", default=",".join(PARTS))
     parser.add_argument("--write", action="store_true")
+    parser.add_argument("--beside", action="append")
+    known = PARTS
+    if parser.parse_args().beside:
+        known = beside.PARTS
+        parser.set_defaults(rounds=36, seconds=0.15, only="puts,gets")
     options = parser.parse_args()
     parts = options.only.split(",")
-    if unknown := set(parts) - set(PARTS):
-        parser.error(f"there is no part {', '.join(unknown)}; there are {', '.join(PARTS)}")
+    if unknown := set(parts) - set(known):
+        parser.error(f"there is no part {', '.join(unknown)}; there are {', '.join(known)}")
+    if options.beside:
+        beside.compare(parts, options)
+        return 0
     comparison = Comparison(options)
     print(versions())
     print(f"  {'work':58} {'graftd':>14} {'etcd':>14} {'ratio':>7}")
