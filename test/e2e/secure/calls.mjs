@@ -13,7 +13,6 @@ function call(session, method, message) {
       done([Number(fields["grpc-status"]), decodeURIComponent(fields["grpc-message"] ?? "")]);
     const length = Buffer.alloc(5);
     length.writeUInt32BE(message.length, 1);
-    session.on("error", () => done(null));
     session.request({ ":method": "POST", ":path": method, "content-type": "application/grpc", ...(token && { token }) })
       .on("response", ended).on("trailers", ended).on("data", () => done([0, ""]))
       .on("error", () => done(null)).on("close", () => done(null))
@@ -22,9 +21,11 @@ function call(session, method, message) {
 }
 
 const told = [];
+let session;
 for (const [method, message] of calls) {
-  const session = http2.connect(`https://127.0.0.1:${port}`, tls);
+  if (!told.at(-1)) session = http2.connect(`https://127.0.0.1:${port}`, tls).on("error", () => {});
   told.push(await call(session, method, Buffer.from(message, "base64")));
-  session.destroy();
+  if (!told.at(-1)) session.destroy();
 }
+session.destroy();
 console.log(JSON.stringify(told));

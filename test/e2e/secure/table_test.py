@@ -6,6 +6,7 @@ The rows come from the program's own tables; what each needs, from docs/operate/
 import base64
 import collections
 import fnmatch
+import functools
 import http.client
 import json
 import pathlib
@@ -18,6 +19,7 @@ from harness import REPOSITORY, Cluster, http_connection, run_graftd, tls_contex
 from secure.peer_port_test import let_end
 
 ROOT = pathlib.Path(REPOSITORY)
+context_of = functools.cache(tls_context)
 
 # `refusal` is what it is told where it lacks what is needed.
 Caller = collections.namedtuple("Caller", "folder token has refusal")
@@ -113,7 +115,7 @@ class Table(unittest.TestCase):
         return done.stdout.decode().strip()
 
     def ask(self, caller, method, path, body, reads=False):
-        connection = http_connection(self.node.http_port, 30, tls_context(caller.folder))
+        connection = http_connection(self.node.http_port, 30, context_of(caller.folder))
         try:
             connection.request(method, path, body,
                                {"Authorization": "Bearer " + caller.token} if caller.token else {})
