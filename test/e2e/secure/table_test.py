@@ -15,7 +15,7 @@ import shutil
 import subprocess
 import unittest
 
-from harness import REPOSITORY, Cluster, http_connection, run_graftd, tls_context, wait_until
+from harness import REPOSITORY, Cluster, http_connection, run_graftd, serial, tls_context, wait_until
 from secure.peer_port_test import let_end
 
 ROOT = pathlib.Path(REPOSITORY)
@@ -78,6 +78,7 @@ def documented_need(name):
                 if any(fnmatch.fnmatch(name, one) for one in re.findall("`(.*?)`", row)))
 
 
+@serial  # thousands of handshakes take both cores from tests that wait for elections
 class Table(unittest.TestCase):
     maxDiff = None
 
