@@ -57,7 +57,8 @@ class Snapshots(unittest.TestCase):
             cluster.wait_caught_up()
             status = wait_until("its state", lambda: self.same_state(leader, away))
             self.assertGreater(status["log_first"], last)
-            self.assertIn('"snap.install"', self.events_of(away))
+            # Events are gathered for a moment before they are written.
+            wait_until("the event", lambda: '"snap.install"' in self.events_of(away))
             away.kill()
             away.start()
             cluster.wait_caught_up()
