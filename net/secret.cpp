@@ -4,7 +4,6 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <openssl/rand.h>
 
 #include <array>
@@ -69,19 +68,6 @@ std::string sha256(std::string_view text) {
   const int done =
       EVP_Digest(text.data(), text.size(), hash.data(), nullptr, EVP_sha256(), nullptr);
   ensure(done == 1, "OpenSSL has SHA-256");
-  return hex_of(hash);
-}
-
-std::string signature_of(std::string_view text, std::string_view key) {
-  Hash hash{};
-  const unsigned char* done = HMAC(EVP_sha256(),
-                                   key.data(),
-                                   static_cast<int>(key.size()),
-                                   bytes_of(text),
-                                   text.size(),
-                                   hash.data(),
-                                   nullptr);
-  ensure(done != nullptr, "OpenSSL has HMAC");
   return hex_of(hash);
 }
 

@@ -16,9 +16,6 @@ bool same_secret(std::string_view one, std::string_view other);
 // FIPS 180-4, as 64 hex digits.
 std::string sha256(std::string_view text);
 
-// The same for HMAC with it (RFC 2104): only who has the key can make it.
-std::string signature_of(std::string_view text, std::string_view key);
-
 // What is kept of a secret: "scrypt$SALT$HASH" (RFC 7914; N = 2^15, r = 8, p = 1). Both take 32 MiB
 // and a tenth of a second, and so does each guess of who has stolen one.
 std::string slow_hash(std::string_view secret);
