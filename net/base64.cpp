@@ -8,7 +8,7 @@ namespace graftd {
 
 namespace {
 
-constexpr std::string_view digits =
+constexpr std::string_view base64_digits =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::size_t group_bytes = 3;
 constexpr std::size_t group_digits = 4;
@@ -24,7 +24,7 @@ std::string encode_base64(std::string_view bytes) {
       bits = bits << 8 | (i < group.size() ? static_cast<unsigned char>(group[i]) : 0);
     }
     for (std::size_t i = 0; i < group_digits; ++i) {
-      text += i <= group.size() ? digits[bits >> (18 - 6 * i) & 63] : '=';
+      text += i <= group.size() ? base64_digits[bits >> (18 - 6 * i) & 63] : '=';
     }
   }
   return text;
@@ -36,7 +36,7 @@ std::optional<std::string> decode_base64(std::string_view text) {
     const std::string_view group = text.substr(at, group_digits);
     std::uint32_t bits = 0;
     for (const char digit : group) {
-      const std::size_t value = digit == '=' ? 0 : digits.find(digit);
+      const std::size_t value = digit == '=' ? 0 : base64_digits.find(digit);
       if (value == std::string_view::npos) {
         return std::nullopt;
       }

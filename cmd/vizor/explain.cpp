@@ -23,7 +23,7 @@ namespace {
 using viz::story::Incident;
 using viz::story::Story;
 
-constexpr const char* examples =
+constexpr const char* explain_examples =
     "graftd vizor explain node0.log node1.log node2.log\n"
     "kubectl logs -l app=etcd --prefix --tail=-1 | graftd vizor explain -\n"
     "journalctl -u consul -o json | graftd vizor explain -o json -";
@@ -170,7 +170,7 @@ Manual explain_manual() {
               "What is only likely says so. Nothing is sent anywhere.",
           .flags = flag_texts(app),
           .of_its_own = true,
-          .examples = examples};
+          .examples = explain_examples};
 }
 
 int explain_logs(const std::vector<std::string>& arguments, std::ostream& out) {

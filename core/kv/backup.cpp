@@ -15,12 +15,12 @@ namespace {
 constexpr std::string_view first_line = "graftd backup, format 1\n";
 constexpr std::size_t part_bytes_max = std::size_t{64} << 20;
 
-enum class Kind : std::uint8_t { head = 1, keys = 2, end = 3 };
+enum class PieceKind : std::uint8_t { head = 1, keys = 2, end = 3 };
 
-std::string payload_of(Kind kind) { return {static_cast<char>(kind)}; }
+std::string payload_of(PieceKind kind) { return {static_cast<char>(kind)}; }
 
 // What belongs to the state besides keys.
-std::uint64_t digest_of(const BackupHead& head) {
+std::uint64_t share_of(const BackupHead& head) {
   Leases leases;
   for (const auto& [id, time] : head.leases) {
     leases.grant(id, time);
@@ -29,7 +29,7 @@ std::uint64_t digest_of(const BackupHead& head) {
          StateMachine::digest_of(Counting{head.revision, head.revision}).value;
 }
 
-std::uint64_t digest_of(const std::vector<Cell>& cells) {
+std::uint64_t share_of(const std::vector<Cell>& cells) {
   std::uint64_t sum = 0;
   for (const Cell& cell : cells) {
     sum += StateMachine::digest_of_key(cell.key, cell.versioned).value;
@@ -56,7 +56,7 @@ BackupHead read_head(ByteReader& in) {
 }  // namespace
 
 std::string BackupWriter::close(std::string payload) {
-  sum_ = graftd::digest_of(payload, sum_);
+  sum_ = digest_of(payload, sum_);
   std::string part;
   ByteWriter out(part);
   out.text(payload);
@@ -65,8 +65,8 @@ std::string BackupWriter::close(std::string payload) {
 }
 
 std::string BackupWriter::begin(const BackupHead& head) {
-  state_ = digest_of(head);
-  std::string payload = payload_of(Kind::head);
+  state_ = share_of(head);
+  std::string payload = payload_of(PieceKind::head);
   ByteWriter out(payload);
   out.text(head.cluster.text);
   out.number(head.revision.value);
@@ -81,8 +81,8 @@ std::string BackupWriter::begin(const BackupHead& head) {
 
 std::string BackupWriter::add(const std::vector<Cell>& cells) {
   keys_ += cells.size();
-  state_ += digest_of(cells);
-  std::string payload = payload_of(Kind::keys);
+  state_ += share_of(cells);
+  std::string payload = payload_of(PieceKind::keys);
   ByteWriter out(payload);
   out.number(cells.size());
   for (const Cell& cell : cells) {
@@ -92,7 +92,7 @@ std::string BackupWriter::add(const std::vector<Cell>& cells) {
 }
 
 std::string BackupWriter::end() {
-  std::string payload = payload_of(Kind::end);
+  std::string payload = payload_of(PieceKind::end);
   ByteWriter out(payload);
   out.number(keys_);
   out.fixed64(state_);
@@ -148,7 +148,7 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::next_pa
   }
   const std::string payload = rest_.substr(before, bytes);
   ByteReader sum(std::string_view(rest_).substr(before + bytes));
-  sum_ = graftd::digest_of(payload, sum_);
+  sum_ = digest_of(payload, sum_);
   if (sum.fixed64() != sum_.value) {
     return "a part does not match its checksum";
   }
@@ -159,22 +159,22 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::next_pa
 std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::decode(
     std::string_view payload) {
   ByteReader in(payload);
-  const auto kind = static_cast<Kind>(in.byte());
+  const auto kind = static_cast<PieceKind>(in.byte());
   BackupPart part;
-  if (kind == Kind::head && !has_head_) {
+  if (kind == PieceKind::head && !has_head_) {
     BackupHead head = read_head(in);
     has_head_ = true;
-    state_ = in.ok() ? digest_of(head) : 0;
+    state_ = in.ok() ? share_of(head) : 0;
     part = std::move(head);
-  } else if (kind == Kind::keys && has_head_) {
+  } else if (kind == PieceKind::keys && has_head_) {
     std::vector<Cell> cells(in.count(6));
     for (Cell& cell : cells) {
       cell = read_cell(in);
     }
     keys_ += cells.size();
-    state_ += digest_of(cells);
+    state_ += share_of(cells);
     part = std::move(cells);
-  } else if (kind == Kind::end && has_head_) {
+  } else if (kind == PieceKind::end && has_head_) {
     const BackupEnd end{.keys = in.number(), .digest = {in.fixed64()}};
     if (end.keys != keys_ || end.digest.value != state_) {
       return "its keys do not add up to what was saved";

@@ -30,7 +30,7 @@ void write_change(ByteWriter& out, const KeyChange& it) {
   }
 }
 
-KeyChange read_change(ByteReader& in) {
+KeyChange read_past_change(ByteReader& in) {
   KeyChange it;
   const std::uint8_t flags = in.byte();
   it.erased = (flags & erased_flag) != 0;
@@ -273,7 +273,7 @@ bool History::load(std::uint64_t number, std::string_view bytes) {
   ByteReader in(bytes);
   std::vector<KeyChange> changes;
   while (in.ok() && in.left() > 0) {
-    changes.push_back(read_change(in));
+    changes.push_back(read_past_change(in));
   }
   return in.ok() && !changes.empty() && loading_.emplace(number, std::move(changes)).second;
 }

@@ -27,7 +27,7 @@ enum class RequestKind : std::uint8_t {
 
 void put_kind(ByteWriter& out, RequestKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
 
-PutRequest read_put(ByteReader& in) {
+PutRequest read_put_request(ByteReader& in) {
   PutRequest put;
   put.pairs.resize(in.count(2));
   for (KeyValue& pair : put.pairs) {
@@ -62,7 +62,7 @@ Request read_in_session(ByteReader& in) {
   key.sequence = in.number();
   switch (static_cast<RequestKind>(in.byte())) {
     case RequestKind::put: {
-      PutRequest put = read_put(in);
+      PutRequest put = read_put_request(in);
       put.session = std::move(key);
       return put;
     }
@@ -182,7 +182,7 @@ Request read_request(ByteReader& in) {
     case RequestKind::get:
       return GetRequest{std::string(in.text()), ReadLevel::linearizable};
     case RequestKind::put:
-      return read_put(in);
+      return read_put_request(in);
     case RequestKind::del:
       return DeleteRequest{std::string(in.text())};
     case RequestKind::join:

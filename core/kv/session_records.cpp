@@ -12,18 +12,18 @@ namespace graftd {
 namespace {
 
 // The first byte of a name says what it is of.
-enum class Kind : char { clock = 'c', page = 'p', session = 's' };
+enum class RecordKind : char { clock = 'c', page = 'p', session = 's' };
 
-std::string name_begins(Kind kind) { return {static_cast<char>(kind)}; }
+std::string name_begins(RecordKind kind) { return {static_cast<char>(kind)}; }
 
 std::string name_of_session(const std::string& client) {
-  return name_begins(Kind::session) + client;
+  return name_begins(RecordKind::session) + client;
 }
 
-std::string name_of_clock() { return name_begins(Kind::clock); }
+std::string name_of_clock() { return name_begins(RecordKind::clock); }
 
 std::string name_of_page(NameFilter::PageKey page) {
-  std::string name = name_begins(Kind::page);
+  std::string name = name_begins(RecordKind::page);
   ByteWriter out(name);
   out.fixed64(page.generation);
   out.fixed64(page.number);
@@ -93,24 +93,24 @@ bool Sessions::load(std::string_view name, std::string_view bytes) {
     return false;
   }
   const std::string_view rest = name.substr(1);
-  switch (static_cast<Kind>(name.front())) {
-    case Kind::clock:
+  switch (static_cast<RecordKind>(name.front())) {
+    case RecordKind::clock:
       return rest.empty() && load_clock(bytes);
-    case Kind::page:
+    case RecordKind::page:
       return load_page(rest, bytes);
-    case Kind::session:
+    case RecordKind::session:
       return load_session(std::string(rest), bytes);
   }
   return false;
 }
 
 std::optional<Digest> Sessions::digest_of_record(std::string_view name, std::string_view bytes) {
-  if (name.starts_with(static_cast<char>(Kind::session))) {
+  if (name.starts_with(static_cast<char>(RecordKind::session))) {
     ByteReader in(bytes);
     const Session session = read_session(in);
     return in.finished() ? std::optional(digest_of_session(name.substr(1), session)) : std::nullopt;
   }
-  if (name.starts_with(static_cast<char>(Kind::page))) {
+  if (name.starts_with(static_cast<char>(RecordKind::page))) {
     const std::optional<NameFilter::PageKey> page = page_named(name.substr(1));
     return page ? NameFilter::digest_of_page(*page, bytes) : std::nullopt;
   }

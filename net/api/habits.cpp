@@ -15,13 +15,13 @@ constexpr std::string_view a_node =
     "that of `graftd vizor`, on a port of its own";
 constexpr std::string_view health =
     "/livez tells whether this node works, /readyz whether it can take requests";
-constexpr std::string_view status = "/v1/status tells how this node is";
+constexpr std::string_view status_hint = "/v1/status tells how this node is";
 constexpr std::string_view leader = "/v1/leader tells who leads";
 constexpr std::string_view members = "/v1/members has the members";
 constexpr std::string_view transfer = "post to /v1/leader/transfer?to=ID";
 constexpr std::string_view metrics = "/metrics has the figures, for Prometheus";
-constexpr std::string_view version = "/version tells it";
-constexpr std::string_view keys =
+constexpr std::string_view version_hint = "/version tells it";
+constexpr std::string_view keys_hint =
     "put, get or delete the bytes of a key at /v1/kv/NAME; post {\"NAME\":\"value\"} to /key for "
     "several at once";
 constexpr std::string_view transactions =
@@ -53,7 +53,7 @@ std::vector<PathHabit> make_habits() {
         "/v1/health",
         "/v1/sys/health",
         "/v1/operator/autopilot/health"}},
-      {status, {"/status", "/info", "/stats", "/v1/agent/self", "/v2/stats*"}},
+      {status_hint, {"/status", "/info", "/stats", "/v1/agent/self", "/v2/stats*"}},
       {leader, {"/leader", "/v1/status/leader", "/v1/sys/leader", "/v2/stats/leader"}},
       {members,
        {"/members*",
@@ -67,8 +67,8 @@ std::vector<PathHabit> make_habits() {
         "/v2/members*"}},
       {transfer, {"/v1/operator/raft/transfer-leader"}},
       {metrics, {"/v1/metrics", "/v1/agent/metrics", "/debug/vars"}},
-      {version, {"/v1/version"}},
-      {keys, {"/keys*", "/kv*", "/v1/key*", "/v2/keys*"}},
+      {version_hint, {"/v1/version"}},
+      {keys_hint, {"/keys*", "/kv*", "/v1/key*", "/v2/keys*"}},
       {transactions, {"/txn"}},
       {watches, {"/watch*", "/v1/event*"}},
       {leases, {"/v1/session*"}},

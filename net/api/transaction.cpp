@@ -27,7 +27,7 @@ struct BadPart : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-constexpr std::string_view example =
+constexpr std::string_view transaction_example =
     R"({"if":[{"key":"a","revision":7}],"then":[{"put":"a","value":"x"}],"else":[{"get":"a"}]})";
 
 // The fields of one object, each to be taken once: what is left is a mistake.
@@ -257,7 +257,8 @@ Reading read_transaction(const Asked& asked) {
   boost::system::error_code failure;
   const json::value body = json::parse(asked.request.body, failure);
   if (failure) {
-    return bad_request("the body is no JSON; a transaction is like " + std::string(example));
+    return bad_request("the body is no JSON; a transaction is like " +
+                       std::string(transaction_example));
   }
   try {
     Fields fields(body, "a transaction");
@@ -269,7 +270,7 @@ Reading read_transaction(const Asked& asked) {
     return in_session(asked, std::move(request));
   } catch (const BadPart& flaw) {
     return bad_request(std::string(flaw.what()) + "; a transaction is like " +
-                       std::string(example) + "; nothing was written");
+                       std::string(transaction_example) + "; nothing was written");
   }
 }
 

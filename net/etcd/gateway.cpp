@@ -87,7 +87,7 @@ class JsonCall : public std::enable_shared_from_this<JsonCall> {
   bool streams_;
 };
 
-void answer_health(const std::shared_ptr<EtcdStore>& store, const HttpRespond& respond) {
+void answer_health_page(const std::shared_ptr<EtcdStore>& store, const HttpRespond& respond) {
   store->ask(StatusRequest{}, [respond](const Answer& answer) {
     const auto* status = std::get_if<StatusReport>(&answer.outcome);
     const bool is_well = status != nullptr && status->leader.has_value();
@@ -117,7 +117,7 @@ void answer_etcd_request(const std::shared_ptr<EtcdStore>& store,
     return respond(plain(405, "Method Not Allowed"));
   }
   if (asks_health) {
-    return answer_health(store, respond);
+    return answer_health_page(store, respond);
   }
   const auto documents = split_json(request.body);
   if (const auto* flaw = std::get_if<std::string>(&documents)) {

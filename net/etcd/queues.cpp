@@ -16,7 +16,7 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-constexpr Duration mark = std::chrono::seconds(10);       // between two looks
+constexpr Duration between_looks = std::chrono::seconds(10);
 constexpr Duration own_lease = std::chrono::seconds(60);  // of who brings none
 
 KeyRange below(const std::string& name) { return beginning_with(name + "/"); }
@@ -159,7 +159,7 @@ class Place : public std::enable_shared_from_this<Place> {
 
   void await_end(const std::string& other, Revision from) {
     ask<Watched>(WatchRequest{.keys = only(other), .from = from},
-                 mark,
+                 between_looks,
                  [other](Place& self, const Answer&, const Watched& it) {
                    const bool is_gone = std::ranges::any_of(
                        it.told.events, [](const KeyEvent& event) { return !event.now; });
@@ -296,7 +296,7 @@ class Observer : public EtcdCall, public std::enable_shared_from_this<Observer> 
 
   void await_change() {
     ask<Watched>(WatchRequest{.keys = below(name_), .from = seen_.next()},
-                 mark,
+                 between_looks,
                  [](Observer& self, const Answer&, const Watched& it) {
                    self.seen_ = it.told.next.prev();
                    it.told.events.empty() ? self.await_change() : self.look();

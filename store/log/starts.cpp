@@ -12,7 +12,7 @@ namespace graftd {
 namespace {
 
 constexpr const char* name = "starts";
-constexpr std::string_view title = "graftd starts, format 1\n";
+constexpr std::string_view starts_title = "graftd starts, format 1\n";
 constexpr std::size_t bytes_max = std::size_t{1} << 20;
 
 void write_start(ByteWriter& out, const NodeId& node, const KnownStart& start) {
@@ -23,7 +23,7 @@ void write_start(ByteWriter& out, const NodeId& node, const KnownStart& start) {
 }
 
 std::string encode_starts(const Identity& identity, const KnownStarts& others) {
-  std::string bytes(title);
+  std::string bytes(starts_title);
   ByteWriter out(bytes);
   out.number(identity.starts.size() + others.size());
   for (const Incarnation start : identity.starts) {
@@ -39,7 +39,7 @@ std::string encode_starts(const Identity& identity, const KnownStarts& others) {
 // Nothing where a byte of it is not as it was written.
 std::optional<KnownStarts> decode_starts(std::string_view bytes, Identity& identity) {
   constexpr std::size_t sum_bytes = 8;
-  if (!bytes.starts_with(title) || bytes.size() < title.size() + sum_bytes) {
+  if (!bytes.starts_with(starts_title) || bytes.size() < starts_title.size() + sum_bytes) {
     return std::nullopt;
   }
   const std::string_view summed = bytes.substr(0, bytes.size() - sum_bytes);
@@ -47,7 +47,7 @@ std::optional<KnownStarts> decode_starts(std::string_view bytes, Identity& ident
   if (sum.fixed64() != digest_of(summed).value) {
     return std::nullopt;
   }
-  ByteReader in(summed.substr(title.size()));
+  ByteReader in(summed.substr(starts_title.size()));
   KnownStarts others;
   for (std::uint64_t left = in.count(11); left > 0; --left) {
     const NodeId node{std::string(in.text())};

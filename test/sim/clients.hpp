@@ -66,7 +66,7 @@ class Clients {
   // A write of its own, recorded like all others; `done` is told whether it was applied.
   void put_now(Node& node, Duration patience, std::function<void(bool)> done);
 
-  const History& history() const { return history_; }
+  const ClientHistory& history() const { return history_; }
 
   // What they do from now on is told, too.
   void tell(EventLines& lines) { lines_ = &lines; }
@@ -126,7 +126,7 @@ class Clients {
   Schedule& schedule_;
   Chance& chance_;
   Counts& counts_;
-  History history_;
+  ClientHistory history_;
   EventLines* lines_ = nullptr;
   std::uint64_t values_ = 0;
   std::map<std::string, Revision> seen_;  // of the keys that transactions write

@@ -13,7 +13,6 @@ namespace graftd::test {
 
 namespace {
 
-constexpr int too_late_exit_code = 43;
 // A disk that stays full is given space after so many attempts.
 constexpr int attempts_max = 3;
 

@@ -32,5 +32,6 @@ std::uint64_t disk_calls();
 void free_disk_space();
 
 constexpr int power_cut_exit_code = 42;
+constexpr int too_late_exit_code = 43;
 
 }  // namespace graftd::test

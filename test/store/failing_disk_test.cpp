@@ -13,8 +13,6 @@ namespace graftd::test {
 
 namespace {
 
-constexpr int too_late_exit_code = 43;
-
 // A node that lives through one fault after the other, and what it must remember.
 struct Life {
   std::string path;

@@ -12,6 +12,8 @@
 
 namespace graftd::test {
 
+constexpr std::int64_t second_us = 1'000'000;
+
 inline constexpr std::int64_t start_us = 1'700'000'000'000'000;
 
 // A file below the reference data; empty, with a loud line, when it is not there.

@@ -14,14 +14,14 @@ namespace {
 
 // What both ends say of one connection is no further apart, also on a busy machine.
 constexpr std::int64_t at_once_us = 300'000;
-constexpr std::int64_t quarter_us = 900 * us_per_s;
+constexpr std::int64_t quarter_hour_us = 900 * us_per_s;
 
 // Clocks are off by a little, or by their zone. Logs of different days are neither.
 bool is_likely(std::int64_t apart_us) {
   constexpr std::int64_t little_us = 600 * us_per_s;
   constexpr std::int64_t zones_us = 26 * 3600 * us_per_s;
-  const std::int64_t over_us = std::abs(apart_us) % quarter_us;
-  const std::int64_t beside_us = std::min(over_us, quarter_us - over_us);
+  const std::int64_t over_us = std::abs(apart_us) % quarter_hour_us;
+  const std::int64_t beside_us = std::min(over_us, quarter_hour_us - over_us);
   return std::abs(apart_us) < little_us ||
          (std::abs(apart_us) < zones_us && beside_us < 2 * us_per_s);
 }
@@ -84,7 +84,7 @@ std::vector<std::int64_t> Clocks::apart(const Seen& seen, Key one, Key other) {
 
 // An election of which only whole seconds are told says that a clock is off, and not by how much.
 void Clocks::refine(Span& span, const std::vector<std::int64_t>& links_us) {
-  if (apart_us(span) % quarter_us == 0) {
+  if (apart_us(span) % quarter_hour_us == 0) {
     return;
   }
   for (const std::int64_t us : links_us) {
@@ -149,7 +149,8 @@ std::optional<std::int64_t> Clocks::shift_by_links(const Seen& seen,
     return right > 0 ? std::optional<std::int64_t>(0) : std::nullopt;
   }
   const std::int64_t zone_us =
-      std::llround(static_cast<double>(off_us) / static_cast<double>(quarter_us)) * quarter_us;
+      std::llround(static_cast<double>(off_us) / static_cast<double>(quarter_hour_us)) *
+      quarter_hour_us;
   return zone_us != 0 && std::abs(off_us - zone_us) < 2 * us_per_s ? -zone_us : -off_us;
 }
 

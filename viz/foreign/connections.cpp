@@ -13,7 +13,7 @@ namespace {
 // is heard last by somebody may have been heard by another a little later.
 constexpr std::int64_t idle_us = 1'700'000;
 // A member that began so shortly ago has not met the others yet.
-constexpr std::int64_t start_us = 5 * us_per_s;
+constexpr std::int64_t meeting_us = 5 * us_per_s;
 
 }  // namespace
 
@@ -51,7 +51,7 @@ void Meaning::on_connection(const Fact& fact, Member& member) {
     }
   } else if (fact.what == What::unreachable) {
     const bool is_old = known.link == Link::up || member.reads_past;
-    const bool begins = known.link == Link::unknown && fact.told_us - *member.first_us < start_us;
+    const bool begins = known.link == Link::unknown && fact.told_us - *member.first_us < meeting_us;
     if (!is_old && !begins) {
       lose(fact, member, Loss::refused);
     }

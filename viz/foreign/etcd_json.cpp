@@ -129,7 +129,7 @@ void read_server_error(Fields& fields, Names&, Told& told) { add_failure(fields[
 
 using Read = void (*)(Fields&, Names&, Told&);
 
-const std::unordered_map<std::string_view, Read>& readers() {
+const std::unordered_map<std::string_view, Read>& json_readers() {
   static const std::unordered_map<std::string_view, Read> all = {
       {"starting an etcd server", read_start},
       {"starting local member",
@@ -183,8 +183,8 @@ bool is_last(std::string_view level) { return level == "fatal" || level == "pani
 }  // namespace
 
 bool read_server_fields(Line& line, Names& names, Told& told) {
-  const auto reader = readers().find(line.message);
-  if (reader != readers().end()) {
+  const auto reader = json_readers().find(line.message);
+  if (reader != json_readers().end()) {
     reader->second(line.fields, names, told);
     told.cluster = line.fields["cluster-id"];
   } else if (is_last(line.level)) {
@@ -194,7 +194,7 @@ bool read_server_fields(Line& line, Names& names, Told& told) {
   if (const std::string_view own = line.fields["local-member-id"]; !own.empty()) {
     told.own = id_key(names, own);
   }
-  return reader != readers().end();
+  return reader != json_readers().end();
 }
 
 }  // namespace graftd::viz::foreign

@@ -142,7 +142,7 @@ struct Reader {
   void (*read)(Words, Names&, Told&);
 };
 
-constexpr std::array readers = {
+constexpr std::array text_readers = {
     Reader{"etcd Version: ", read_start},
     Reader{"name = ", read_name},
     Reader{"starting member ", read_fresh},
@@ -197,10 +197,10 @@ std::string_view cluster_in(std::string_view message) {
 }  // namespace
 
 bool read_server_text(std::string_view message, Names& names, Told& told) {
-  const auto reader = std::find_if(readers.begin(), readers.end(), [&](const Reader& it) {
+  const auto reader = std::find_if(text_readers.begin(), text_readers.end(), [&](const Reader& it) {
     return message.starts_with(it.begin);
   });
-  if (reader == readers.end()) {
+  if (reader == text_readers.end()) {
     return read_transfer(Words(message), names, told);
   }
   reader->read(Words(message.substr(reader->begin.size())), names, told);

@@ -12,7 +12,7 @@ namespace graftd::viz::foreign {
 
 namespace {
 
-using Why = story::RoleTaken::Why;
+using WhyTaken = story::RoleTaken::Why;
 
 constexpr std::size_t nowhere = std::string_view::npos;
 
@@ -32,7 +32,7 @@ std::vector<Key> nodes_in(std::string_view list, Names& names) {
 }
 
 // "3.1 s", "36 ms", "2 min"
-std::int64_t duration_us(std::string_view text) {
+std::int64_t spoken_duration_us(std::string_view text) {
   const std::size_t blank = std::min(text.find(' '), text.size());
   const std::string_view unit = text.substr(std::min(blank + 1, text.size()));
   const std::int64_t seconds_us = read_duration(text.substr(0, blank)).value_or(0);
@@ -46,7 +46,7 @@ std::int64_t duration_us(std::string_view text) {
 void add_loss(Key before, std::uint64_t term, std::string_view for_how_long, Told& told) {
   Fact& fact = told.add(What::follows, 0, term > 0 ? term - 1 : 0);
   fact.a = before;
-  fact.when.from_us = -duration_us(for_how_long);
+  fact.when.from_us = -spoken_duration_us(for_how_long);
   // Shorter times are not told (cmd/news/news.cpp).
   fact.choice = choice_of(for_how_long.empty() ? Following::late : Following::begins);
 }
@@ -83,11 +83,11 @@ void read_leader(std::string_view leader, Words words, Names& names, Told& told)
 // "it heard no majority of the voters for an election timeout; ..."
 void read_loss_of_leadership(std::string_view why, Names& names, Told& told) {
   constexpr std::string_view successor = "it handed over to ";
-  constexpr std::array<std::pair<std::string_view, Why>, 4> reasons = {{
-      {"it heard no majority", Why::no_majority},
-      {"its disk took longer", Why::disk},
-      {"it was removed", Why::removed},
-      {"another server has begun", Why::higher_term},
+  constexpr std::array<std::pair<std::string_view, WhyTaken>, 4> reasons = {{
+      {"it heard no majority", WhyTaken::no_majority},
+      {"its disk took longer", WhyTaken::disk},
+      {"it was removed", WhyTaken::removed},
+      {"another server has begun", WhyTaken::higher_term},
   }};
   if (why.starts_with(successor)) {
     told.add(What::transfer, node(why.substr(successor.size()), names)).choice =

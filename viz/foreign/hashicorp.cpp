@@ -66,7 +66,7 @@ void add_voters(std::string_view list, Names& names, Told& told) {
   }
 }
 
-void read_start(Fields& fields, Names& names, Told& told) {
+void read_initial(Fields& fields, Names& names, Told& told) {
   told.begins = true;
   Fact& fact = told.add(What::began);
   fact.a = 1;
@@ -256,7 +256,7 @@ using Read = void (*)(Fields&, Names&, Told&);
 
 const std::unordered_map<std::string_view, Read>& readers() {
   static const std::unordered_map<std::string_view, Read> all = {
-      {"initial configuration", read_start},
+      {"initial configuration", read_initial},
       {"entering follower state", read_follower},
       {"entering candidate state", read_candidate},
       {"entering leader state", read_leader},

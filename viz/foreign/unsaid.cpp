@@ -10,11 +10,11 @@ namespace {
 using story::Role;
 
 // Lines that a server writes one after the other.
-constexpr std::int64_t at_once_us = 100'000;
+constexpr std::int64_t in_a_row_us = 100'000;
 // A leader hears of its successor at once, unless it does not run, or nothing reaches it.
 constexpr std::int64_t unaware_us = 1'000'000;
 
-bool is_silence(const Fact& fact) {
+bool tells_of_silence(const Fact& fact) {
   return static_cast<story::Connection::Loss>(fact.choice) == story::Connection::Loss::silence;
 }
 
@@ -67,7 +67,7 @@ void Unsaid::add(const Fact& fact, Key speaker, Server& server) {
     return on_follows(fact, speaker, server);
   } else if (fact.what == What::no_majority || fact.what == What::higher_term) {
     return on_reason(fact, speaker, server);
-  } else if (fact.what == What::connection && is_silence(fact)) {
+  } else if (fact.what == What::connection && tells_of_silence(fact)) {
     return on_silence(fact, speaker, server);
   } else if (fact.what == What::connected) {
     return on_connected(fact, speaker, server);
@@ -105,7 +105,7 @@ void Unsaid::on_role(const Fact& fact, Key speaker, Server& server) {
 
 // It has told just now whom it does not reach.
 bool Unsaid::is_fresh(const Fact& fact, const Server& server) const {
-  return server.heard_us != 0 && fact.told_us - server.heard_told_us < at_once_us;
+  return server.heard_us != 0 && fact.told_us - server.heard_told_us < in_a_row_us;
 }
 
 // Why a leader gives up.
@@ -238,13 +238,13 @@ void Unsaid::on_silence(Fact fact, Key speaker, Server& server) {
   if (fact.a == 1) {
     lead(fact, speaker, server);
     // Who was not heard since the election may have been away before.
-    fact.b = fact.when.from_us - server.won_us > at_once_us ? 1 : 0;
+    fact.b = fact.when.from_us - server.won_us > in_a_row_us ? 1 : 0;
   }
   if (server.role != Role::leader) {
     fact.what = What::unanswered;
     return take_(fact);
   }
-  const bool more = fact.told_us - server.heard_told_us < at_once_us;
+  const bool more = fact.told_us - server.heard_told_us < in_a_row_us;
   server.heard_us = more ? std::max(server.heard_us, fact.when.from_us) : fact.when.from_us;
   server.heard_told_us = fact.told_us;
   take_(fact);

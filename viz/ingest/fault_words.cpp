@@ -15,11 +15,11 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t name_bytes_max = 64;
-constexpr std::size_t text_bytes_max = 200;
+constexpr std::size_t fault_name_bytes_max = 64;
+constexpr std::size_t fault_text_bytes_max = 200;
 
 std::string name(const json::object& params, std::string_view field) {
-  return std::string(prefix_of(scalar_text(find(params, field)), name_bytes_max));
+  return std::string(prefix_of(scalar_text(find(params, field)), fault_name_bytes_max));
 }
 
 // Between whom. An empty peer: all of them.
@@ -105,9 +105,9 @@ std::string amounts(const json::object& params) {
   return text;
 }
 
-std::string node_of(const json::object& details,
-                    const json::object& params,
-                    const std::string& teller) {
+std::string node_struck(const json::object& details,
+                        const json::object& params,
+                        const std::string& teller) {
   if (const std::string node = name(params, "node"); !node.empty()) {
     return node;
   }
@@ -121,7 +121,7 @@ std::string node_of(const json::object& details,
 // In the words of who made it; else just its kind.
 std::string told(const json::object& params, const std::string& kind, const Link& link) {
   if (const std::string text = scalar_text(find(params, "text")); !text.empty()) {
-    return std::string(prefix_of(text, text_bytes_max));
+    return std::string(prefix_of(text, fault_text_bytes_max));
   }
   return (kind.empty() ? "fault" : kind) + (link.node.empty() ? "" : " of " + link.node) +
          (link.peer.empty() ? "" : " from " + link.peer);
@@ -136,7 +136,7 @@ std::string fault_words(const json::object& details, const std::string& teller) 
     return kind.empty() ? "fault" : kind;
   }
   const json::object& params = *given;
-  const Link link = link_of(params, node_of(details, params, teller));
+  const Link link = link_of(params, node_struck(details, params, teller));
   if (link.node.empty()) {
     return told(params, kind, link);
   }

@@ -16,7 +16,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t message_bytes_max = 64 << 10;
+constexpr std::size_t hclog_message_bytes_max = 64 << 10;
 
 std::string level_of(const json::object& line) {
   const std::string level = lower(said_in(line, "@level"));
@@ -99,7 +99,7 @@ void HclogReader::read(const json::object& line, StoredEvent& event) {
   event.level = level_of(line);
   event.module = said_in(line, "@module");
   event.caller = said_in(line, "@caller");
-  event.message = std::string(prefix_of(text_of(line, "@message"), message_bytes_max));
+  event.message = std::string(prefix_of(text_of(line, "@message"), hclog_message_bytes_max));
   if (const auto time = parse_timestamp(scalar_text(find(line, "@timestamp")))) {
     event.time_ns = *time;
     event.at_us = *time / 1000;

@@ -1,6 +1,7 @@
 #include "viz/lines/fields.hpp"
 
 #include "viz/json_value.hpp"
+#include "viz/lines/words.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 
@@ -9,8 +10,6 @@
 namespace graftd::viz::foreign {
 
 namespace {
-
-constexpr std::size_t nowhere = std::string_view::npos;
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 

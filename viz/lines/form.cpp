@@ -10,7 +10,6 @@ namespace graftd::viz::foreign {
 
 namespace {
 
-constexpr std::size_t nowhere = std::string_view::npos;
 constexpr std::string_view raft = "raft";
 // No clock is right beyond it, and twice as much is still a time.
 constexpr std::uint64_t time_mask = (std::uint64_t{1} << 62) - 1;

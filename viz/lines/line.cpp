@@ -3,6 +3,7 @@
 #include "viz/ingest/document.hpp"
 #include "viz/json_value.hpp"
 #include "viz/lines/form.hpp"
+#include "viz/lines/words.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 
@@ -13,8 +14,6 @@
 namespace graftd::viz::foreign {
 
 namespace {
-
-constexpr std::size_t nowhere = std::string_view::npos;
 
 // Blanks at the end may belong to a piece of a line.
 std::string_view trimmed(std::string_view text) {

@@ -6,6 +6,8 @@
 
 namespace graftd::viz::foreign {
 
+inline constexpr std::size_t nowhere = std::string_view::npos;
+
 // Reads a sentence from its front: each call takes what it finds, or leaves all as it is.
 class Words {
  public:

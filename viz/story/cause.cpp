@@ -16,9 +16,6 @@ namespace {
 
 using Kind = Cause::Kind;
 
-constexpr std::int64_t ms = 1000;
-constexpr std::int64_t second = 1000 * ms;
-
 Cause made(const Question& it, Kind kind, const Sign& sign, bool likely = false) {
   return {.kind = kind,
           .likely = likely,

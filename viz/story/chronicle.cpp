@@ -7,8 +7,6 @@ namespace graftd::viz::story {
 
 namespace {
 
-constexpr std::int64_t second = 1'000'000;
-
 // When the leader began to hand over, by its own words or by those of whom it has asked to stand
 // for election. Null: it did not, or it failed.
 const Moment* handover(const std::deque<Moment>& recent,

@@ -75,10 +75,10 @@ std::vector<Election> candidacies(const Episode& episode) {
 }
 
 // The last one that may have begun before the sign. Who refuses may stay in its own term.
-Election* find(std::vector<Election>& elections,
-               const std::string& candidate,
-               const Sign& sign,
-               bool any_term = false) {
+Election* find_election(std::vector<Election>& elections,
+                        const std::string& candidate,
+                        const Sign& sign,
+                        bool any_term = false) {
   const auto found = std::find_if(elections.rbegin(), elections.rend(), [&](const Election& it) {
     return it.candidate == candidate && it.asked.from_us <= sign.when.to_us &&
            (any_term || sign.term == 0 || it.term == sign.term);
@@ -109,18 +109,19 @@ std::vector<Election> elections_of(const Episode& episode) {
   for (const Moment& moment : episode.moments) {
     const Sign& sign = moment.sign;
     if (const auto* role = std::get_if<RoleTaken>(&sign.body)) {
-      Election* won = role->role == Role::leader ? find(elections, sign.member, sign) : nullptr;
+      Election* won =
+          role->role == Role::leader ? find_election(elections, sign.member, sign) : nullptr;
       if (won != nullptr) {
         add_voters(*won, sign, *role);
       }
     } else if (const auto* no = std::get_if<RefusalHeard>(&sign.body)) {
-      Election* lost = find(elections, sign.member, sign);
+      Election* lost = find_election(elections, sign.member, sign);
       if (lost != nullptr && !has_answered(*lost, no->from)) {
         lost->votes.emplace_back(no->from, false);
         lost->refused.push_back(sign.proof);
       }
     } else if (const auto* vote = std::get_if<VoteAnswered>(&sign.body)) {
-      Election* asked = find(elections, vote->candidate, sign, !vote->granted);
+      Election* asked = find_election(elections, vote->candidate, sign, !vote->granted);
       if (asked != nullptr && !vote->pre && vote->candidate != sign.member) {
         count(*asked, sign, *vote);
       }

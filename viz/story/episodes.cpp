@@ -8,7 +8,6 @@ namespace graftd::viz::story {
 
 namespace {
 
-constexpr std::int64_t second = 1'000'000;
 // Members that go away so soon after each other are one incident.
 constexpr std::int64_t together_us = 1 * second;
 // What a member says so soon after its return is still about that.

@@ -7,11 +7,10 @@ namespace graftd::viz::story {
 
 namespace {
 
-constexpr std::int64_t second = 1'000'000;
 // Who joins so soon after the founding, or after the one before, is one of the founders.
 constexpr std::int64_t founding_us = 5 * second;
 // What follows so soon is about the same.
-constexpr std::int64_t aftermath_us = 10 * second;
+constexpr std::int64_t sequel_us = 10 * second;
 
 // Worth a line of its own when it belongs to nothing else.
 bool is_notable(const Sign& sign) {
@@ -80,7 +79,7 @@ void Chronicle::note(const Before& before, const Moment& moment) {
     const bool same =
         episode.about == Episode::About::note && !std::holds_alternative<Succeeded>(sign.body) &&
         episode.moments.back().sign.body.index() == sign.body.index() &&
-        holds(episode.members, sign.member) && sign.when.from_us - episode.to->to_us < aftermath_us;
+        holds(episode.members, sign.member) && sign.when.from_us - episode.to->to_us < sequel_us;
     if (same) {
       append(episode, moment);
       episode.to = sign.when;

@@ -12,6 +12,10 @@
 
 namespace graftd::viz::story {
 
+// In microseconds, as all times of a story.
+inline constexpr std::int64_t ms = 1000;
+inline constexpr std::int64_t second = 1000 * ms;
+
 // When it began, in microseconds since 1970. A clock that tells whole seconds knows a span only.
 struct When {
   std::int64_t from_us = 0;

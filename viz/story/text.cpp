@@ -9,7 +9,6 @@ namespace graftd::viz::story {
 
 namespace {
 
-constexpr std::int64_t second = 1'000'000;
 constexpr const char* indent = "         ";
 
 std::string clock_text(std::int64_t us) {

@@ -10,8 +10,6 @@ namespace graftd::viz::story {
 
 namespace {
 
-constexpr std::int64_t ms = 1000;
-constexpr std::int64_t second = 1000 * ms;
 constexpr std::int64_t minute = 60 * second;
 constexpr std::int64_t hour = 60 * minute;
 

@@ -6,7 +6,6 @@ namespace graftd::viz::story {
 
 namespace {
 
-constexpr std::int64_t second = 1'000'000;
 constexpr double first_end_us = 16;
 constexpr double growth = 1.25;
 

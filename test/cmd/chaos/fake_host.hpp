@@ -3,6 +3,7 @@
 #include "cmd/chaos/host.hpp"
 #include "cmd/chaos/injector.hpp"
 #include "cmd/chaos/plan.hpp"
+#include "test/cmd/chaos/contains.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -180,10 +181,6 @@ class TemporaryFolder {
  private:
   std::filesystem::path path_;
 };
-
-inline bool contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
 
 // An injector on a scripted machine, for its tests.
 

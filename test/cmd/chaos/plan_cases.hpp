@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cmd/chaos/plan.hpp"
+#include "test/cmd/chaos/contains.hpp"
 
 #include <doctest/doctest.h>
 
@@ -95,10 +96,6 @@ inline std::string input_of(const Fault& fault, const Observed& observed = {}) {
   REQUIRE(plan.steps.size() == 1);
   CHECK(plan.steps[0].command.words == Lines{"nft", "-f", "-"});
   return plan.steps[0].command.input;
-}
-
-inline bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
 }
 
 }  // namespace graftd::chaos::testing

@@ -28,12 +28,14 @@ Listener listener(const std::string& program, std::vector<std::string> words) {
   return {.process = {.pid = 100, .started = 1}, .program = program, .words = std::move(words)};
 }
 
-struct Shell {
+struct SignalledShell {
   FakeHost host;
   std::string out;
   std::string err;
 
-  Shell() { host.listening = {listener("/usr/bin/graftd", {"graftd", "node", "-id", "n1"})}; }
+  SignalledShell() {
+    host.listening = {listener("/usr/bin/graftd", {"graftd", "node", "-id", "n1"})};
+  }
 
   int operator()(const std::vector<std::string>& arguments) {
     std::ostringstream out_stream;
@@ -49,7 +51,7 @@ struct Shell {
 }  // namespace
 
 TEST_CASE("kill, pause and resume signal the process that listens where the node takes requests") {
-  Shell shell;
+  SignalledShell shell;
   const std::int64_t begin = shell.host.now_ms();
   CHECK(shell({"kill", "-on", "node:127.0.0.1:11000"}) == 0);
   CHECK(contains(shell.out, "killed node 127.0.0.1:11000, process 100"));
@@ -61,7 +63,7 @@ TEST_CASE("kill, pause and resume signal the process that listens where the node
 }
 
 TEST_CASE("a pause with -for ends by itself, and when it is interrupted") {
-  Shell shell;
+  SignalledShell shell;
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000", "-for", "5s"}) == 0);
   CHECK(shell.host.signals == Signals{{100, SIGSTOP}, {100, SIGCONT}});
   shell.host.signals.clear();
@@ -71,7 +73,7 @@ TEST_CASE("a pause with -for ends by itself, and when it is interrupted") {
 }
 
 TEST_CASE("no other program than a node is signalled") {
-  Shell shell;
+  SignalledShell shell;
   shell.host.listening = {listener("/usr/sbin/nginx", {"nginx"})};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:80"}) == 6);
   CHECK(contains(shell.err, "is no graftd node: it is left alone"));
@@ -84,7 +86,7 @@ TEST_CASE("no other program than a node is signalled") {
 }
 
 TEST_CASE("a node under its old name and one whose file was replaced are nodes") {
-  Shell shell;
+  SignalledShell shell;
   shell.host.listening = {listener("/opt/graftd", {"/usr/local/bin/raftnode", "-id", "n1"})};
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
   shell.host.listening = {listener("/opt/graftd (deleted)", {"./graftd", "node"})};
@@ -92,7 +94,7 @@ TEST_CASE("a node under its old name and one whose file was replaced are nodes")
 }
 
 TEST_CASE("a process that cannot be signalled is told, and a command without a node is refused") {
-  Shell shell;
+  SignalledShell shell;
   shell.host.living = {{1, 1}};
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 3);
   CHECK_THROWS_AS(shell({"kill"}), BadUsage);

@@ -1,6 +1,7 @@
 #include "cmd/chaos/units.hpp"
 
 #include "cmd/subcommands.hpp"
+#include "test/cmd/chaos/contains.hpp"
 
 #include <doctest/doctest.h>
 
@@ -11,6 +12,8 @@
 namespace graftd::chaos {
 namespace {
 
+using testing::contains;
+
 template <class F>
 std::string complaint(F parse) {
   try {
@@ -19,10 +22,6 @@ std::string complaint(F parse) {
     return bad.what();
   }
   return "";
-}
-
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
 }
 
 }  // namespace

@@ -41,10 +41,10 @@ struct File {
   std::string path;
 };
 
-const std::vector<Flag> flags = {{.name = "config"},
-                                 {.name = "heartbeat"},
-                                 {.name = "host", .repeatable = true},
-                                 {.name = "chaos", .takes_value = false}};
+const std::vector<Flag> flags_of_a_file = {{.name = "config"},
+                                           {.name = "heartbeat"},
+                                           {.name = "host", .repeatable = true},
+                                           {.name = "chaos", .takes_value = false}};
 
 Normalised normalised(
     const std::string& text, Words arguments = {}, const Environment& environment = [](auto&) {
@@ -52,12 +52,12 @@ Normalised normalised(
     }) {
   const File file(text);
   arguments.insert(arguments.begin(), "-config=" + file.path);
-  Normalised result = normalise(flags, arguments, environment);
+  Normalised result = normalise(flags_of_a_file, arguments, environment);
   result.flags.erase(result.flags.begin(), result.flags.begin() + 2);
   return result;
 }
 
-std::string refusal(const std::string& text) {
+std::string refusal_of_file(const std::string& text) {
   try {
     normalised(text);
   } catch (const BadUsage& error) {
@@ -116,14 +116,14 @@ TEST_CASE("a doubled setting is a mistake even where the command line decides") 
 }
 
 TEST_CASE("what is wrong in a file is told with its line") {
-  CHECK(refusal("\nheartbaet = 1s\n").find("line 2 of /") == 0);
-  CHECK(refusal("heartbaet = 1s").ends_with("\"heartbaet\"; did you mean heartbeat?"));
-  CHECK(refusal("colour = red").find("there is no setting \"colour\"; the flags") !=
+  CHECK(refusal_of_file("\nheartbaet = 1s\n").find("line 2 of /") == 0);
+  CHECK(refusal_of_file("heartbaet = 1s").ends_with("\"heartbaet\"; did you mean heartbeat?"));
+  CHECK(refusal_of_file("colour = red").find("there is no setting \"colour\"; the flags") !=
         std::string::npos);
-  CHECK(refusal("heartbeat=1s\nheartbeat=2s").find("is given twice; line 1 of") !=
+  CHECK(refusal_of_file("heartbeat=1s\nheartbeat=2s").find("is given twice; line 1 of") !=
         std::string::npos);
-  CHECK(refusal("config = x").ends_with("names no other; write all into this one"));
-  CHECK(refusal("chaos = perhaps").find("neither true nor false") != std::string::npos);
+  CHECK(refusal_of_file("config = x").ends_with("names no other; write all into this one"));
+  CHECK(refusal_of_file("chaos = perhaps").find("neither true nor false") != std::string::npos);
   CHECK_THROWS_WITH_AS(read_settings("/nowhere/x.conf"),
                        "-config: cannot read /nowhere/x.conf: No such file or directory",
                        BadUsage);

@@ -39,7 +39,7 @@ Outcome compared(const std::vector<std::string>& arguments) {
   return {exit_code, out.str()};
 }
 
-VizorCommand parsed(const std::vector<std::string>& arguments) {
+VizorCommand parsed_with_record(const std::vector<std::string>& arguments) {
   return parse_vizor_options(arguments, [](const std::string&) { return std::nullopt; });
 }
 
@@ -78,8 +78,8 @@ TEST_CASE("compare says which file it cannot use") {
 }
 
 TEST_CASE("-compare goes with replay") {
-  CHECK(parsed({"replay", "a", "-compare", "b"}).compare == "b");
-  CHECK_THROWS_AS(parsed({"serve", "-compare", "b"}), BadUsage);
+  CHECK(parsed_with_record({"replay", "a", "-compare", "b"}).compare == "b");
+  CHECK_THROWS_AS(parsed_with_record({"serve", "-compare", "b"}), BadUsage);
 }
 
 }  // namespace graftd::test

@@ -18,7 +18,7 @@ struct First {
   FirstDecision kept;
 };
 
-class Store {
+class RepeatingStore {
  public:
   First decide(const KeyTransaction& transaction) {
     const Revision before = state.counting().value_or(Counting{}).revision;
@@ -54,7 +54,7 @@ KeyTransaction doing(std::vector<Operation> operations) {
 }  // namespace
 
 TEST_CASE("K7: what a transaction read is read again as it was, before or behind its writes") {
-  Store store;
+  RepeatingStore store;
   store.put("a", "1");
   const First before = store.decide(doing({ReadKeys{only("a")}, KeyValue{"a", "2"}}));
   const First behind = store.decide(doing({KeyValue{"a", "3"}, ReadKeys{only("a")}}));
@@ -69,7 +69,7 @@ TEST_CASE("K7: what a transaction read is read again as it was, before or behind
 }
 
 TEST_CASE("K7: what is compacted is not made up, and a put needs no past") {
-  Store store;
+  RepeatingStore store;
   const First put = store.decide(doing({KeyValue{"a", "1"}}));
   const First read = store.decide(doing({ReadKeys{only("a")}, KeyValue{"b", "1"}}));
   store.put("a", "2");
@@ -80,7 +80,7 @@ TEST_CASE("K7: what is compacted is not made up, and a put needs no past") {
 
 TEST_CASE("K7: no transaction is told anything else than the first time") {
   Random random(11);
-  Store store;
+  RepeatingStore store;
   std::vector<First> all;
   const auto key = [&] { return std::string(1, static_cast<char>('a' + random.below(5))); };
   const auto draw = [&]() -> Operation {

@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::seconds;
 
-struct Store {
+struct LeasedStore {
   Decision apply(std::vector<Operation> operations) {
     KeyTransaction it;
     it.then = std::move(operations);
@@ -47,7 +47,7 @@ struct Store {
 }  // namespace
 
 TEST_CASE("L2: keys go with their lease, all in one revision, and those that were taken off stay") {
-  Store store;
+  LeasedStore store;
   const LeaseId lease = store.grant();
   store.put("a", lease);
   store.put("b", lease);
@@ -62,7 +62,7 @@ TEST_CASE("L2: keys go with their lease, all in one revision, and those that wer
 }
 
 TEST_CASE("a lease alone has no revision, and each has a name of its own") {
-  Store store;
+  LeasedStore store;
   const LeaseId first = store.grant();
   const Revision before = store.keys.counting()->revision;
   std::vector<Operation> chosen;
@@ -74,7 +74,7 @@ TEST_CASE("a lease alone has no revision, and each has a name of its own") {
 }
 
 TEST_CASE("a transaction with a lease that is not there, or there already, does nothing at all") {
-  Store store;
+  LeasedStore store;
   const LeaseId lease = store.grant();
   std::vector<Operation> both;
   both.emplace_back(KeyValue{"a", "x"});
@@ -90,7 +90,7 @@ TEST_CASE("a transaction with a lease that is not there, or there already, does 
 }
 
 TEST_CASE("no list of operations on leases stops a server, whoever has written it") {
-  Store store;
+  LeasedStore store;
   store.grant();
   const auto apply = [&](auto... operations) {
     std::vector<Operation> all;
@@ -108,7 +108,7 @@ TEST_CASE("no list of operations on leases stops a server, whoever has written i
 }
 
 TEST_CASE("leases and what is tied to them come back from their records") {
-  Store store;
+  LeasedStore store;
   const LeaseId kept = store.grant(seconds(7));
   const LeaseId ended = store.grant();
   store.put("a", kept);

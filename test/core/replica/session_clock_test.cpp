@@ -13,9 +13,10 @@ using std::chrono::hours;
 using std::chrono::seconds;
 
 // A cluster of one, whose disk is done at once, and whose wall clock can be set.
-class Server {
+class ServerWithClocks {
  public:
-  Server() : replica_({{"c"}, {"n0"}, {42}, {1}}, {}, bootstrap({"n0"}, member()), now()) {
+  ServerWithClocks()
+      : replica_({{"c"}, {"n0"}, {42}, {1}}, {}, bootstrap({"n0"}, member()), now()) {
     time_ += seconds(2);
     take(Tick{});
   }
@@ -60,7 +61,7 @@ bool applied(const Outcome& outcome) { return std::holds_alternative<Applied>(ou
 }  // namespace
 
 TEST_CASE("K6: sessions that were used a second ago outlive a leader's clock that is set forward") {
-  Server server;
+  ServerWithClocks server;
   REQUIRE(applied(server.put("c1", 1)));
   REQUIRE(applied(server.put("c2", 1)));
   server.set_clock(hours(1));

@@ -21,7 +21,7 @@ Visitor named(const std::string& name, bool member = false) {
 
 Visitor bearing(const std::string& token) { return {.authorization = "Bearer " + token}; }
 
-Roster shop() {
+Roster visited_shop() {
   static const std::string hash = slow_hash("secret");
   const Rights rights{{{beginning_with("shop/"), true, true}, {beginning_with("config/"), true}}};
   return {.closed = true,
@@ -39,7 +39,7 @@ bool is(const Outcome& outcome, ErrorCode code) {
 bool is_done(const Outcome& outcome) { return !std::holds_alternative<Refused>(outcome); }
 
 struct Shop : GatedNode {
-  Shop() : GatedNode(Encryption::required) { decide_elsewhere(shop()); }
+  Shop() : GatedNode(Encryption::required) { decide_elsewhere(visited_shop()); }
 
   // The gate is not told: as on a node that was cut off, or has just started.
   void decide_elsewhere(const Roster& roster) {
@@ -85,7 +85,7 @@ TEST_CASE_FIXTURE(Shop, "a node that has just started does not take a closed clu
 
 TEST_CASE_FIXTURE(Shop, "a node that has missed a revocation writes nothing for that token") {
   CHECK(is_done(ask(bearing("1.secret"), DeleteRequest{"shop/a"})));
-  Roster roster = shop();
+  Roster roster = visited_shop();
   roster.tokens = {{"2", roster.tokens["1"]}};
   decide_elsewhere(roster);
   SUBCASE("a new token holds at once") {
@@ -179,7 +179,7 @@ TEST_CASE_FIXTURE(Shop, "changes that are made at once are all kept") {
         one, [name](Roster& roster) { return set_user(roster, name, {}); }, [] {});
   }
   work();
-  CHECK(gate.in_force().roster.users.size() == shop().users.size() + 3);
+  CHECK(gate.in_force().roster.users.size() == visited_shop().users.size() + 3);
 }
 
 TEST_CASE_FIXTURE(Shop, "a crowd that guesses passwords keeps no token from being tried") {

@@ -27,7 +27,7 @@ const ApiFacts facts = {.version = "0.1.0",
                         .limits = {{"key_bytes_max", 1024}},
                         .settings = {{"election-timeout", "500ms"}}};
 
-HttpResponse render(const HttpRequest& request, Outcome outcome) {
+HttpResponse render_with_facts(const HttpRequest& request, Outcome outcome) {
   return render_answer(call_of(request).topic, answer_of(std::move(outcome)), facts);
 }
 
@@ -36,7 +36,7 @@ HttpResponse render(const HttpRequest& request, Outcome outcome) {
 TEST_CASE("a write is answered with 200, no body, and where it is in the log") {
   for (const HttpRequest& request :
        {request_of("POST", "/key", R"({"a":"b"})"), request_of("DELETE", "/key/a")}) {
-    const HttpResponse response = render(request, Applied{{40}});
+    const HttpResponse response = render_with_facts(request, Applied{{40}});
     CHECK(response.status == 200);
     CHECK(response.body.empty());
     CHECK(header_of(response, "X-Graftd-Index") == "40");
@@ -46,25 +46,26 @@ TEST_CASE("a write is answered with 200, no body, and where it is in the log") {
 }
 
 TEST_CASE("a read is answered as the seed did, in one line") {
-  const HttpResponse response = render(request_of("GET", "/key/user"), Found{"kj", {3}});
+  const HttpResponse response = render_with_facts(request_of("GET", "/key/user"), Found{"kj", {3}});
   CHECK(response.status == 200);
   CHECK(response.body == "{\"user\":\"kj\"}");
   CHECK(header_of(response, "Content-Type") == "application/json");
   CHECK(header_of(response, "X-Graftd-Index") == "42");
   CHECK(header_of(response, "X-Graftd-Lossy") == "(none)");
-  const HttpResponse quoted = render(request_of("GET", "/key/%22%0A"), Found{"\\", {3}});
+  const HttpResponse quoted = render_with_facts(request_of("GET", "/key/%22%0A"), Found{"\\", {3}});
   CHECK(quoted.body == R"({"\"\n":"\\"})");
 }
 
 TEST_CASE("a value that is no text is still valid JSON, and marked") {
-  const HttpResponse response = render(request_of("GET", "/key/a"), Found{"x\xff\xfey", {3}});
+  const HttpResponse response =
+      render_with_facts(request_of("GET", "/key/a"), Found{"x\xff\xfey", {3}});
   CHECK(response.body == "{\"a\":\"x\xef\xbf\xbd\xef\xbf\xbdy\"}");
   CHECK(header_of(response, "X-Graftd-Lossy") == "true");
   CHECK_NOTHROW(boost::json::parse(response.body));
 }
 
 TEST_CASE("a missing key is 404 with the headers of a read") {
-  const HttpResponse response = render(request_of("GET", "/key/a"), Missing{});
+  const HttpResponse response = render_with_facts(request_of("GET", "/key/a"), Missing{});
   CHECK(response.status == 404);
   CHECK(error_of(response).at("code") == "not_found");
   CHECK(header_of(response, "X-Graftd-Index") == "42");
@@ -91,7 +92,7 @@ TEST_CASE("each refusal has its status and code, and says whether to try again")
   const HttpRequest request = request_of("DELETE", "/key/a");
   for (const Row& row : rows) {
     CAPTURE(row.text);
-    const HttpResponse response = render(request, Refused{row.code, "why"});
+    const HttpResponse response = render_with_facts(request, Refused{row.code, "why"});
     CHECK(response.status == row.status);
     CHECK(error_of(response).at("code") == row.text);
     CHECK(error_of(response).at("message") == "why");
@@ -99,7 +100,7 @@ TEST_CASE("each refusal has its status and code, and says whether to try again")
     CHECK(error_of(response).at("retryable") == row.retryable);
     CHECK((header_of(response, "Retry-After") == "1") == (row.code == ErrorCode::busy));
   }
-  const HttpResponse unknown = render(request, Unknown{"it may still commit"});
+  const HttpResponse unknown = render_with_facts(request, Unknown{"it may still commit"});
   CHECK(unknown.status == 504);
   CHECK(error_of(unknown).at("code") == "outcome_unknown");
   CHECK(error_of(unknown).at("retryable") == false);
@@ -125,7 +126,8 @@ TEST_CASE("status says all that there is to know") {
   report.keys = 5;
   report.refused_messages = 3;
   const auto status =
-      boost::json::parse(render(request_of("GET", "/v1/status"), report).body).as_object();
+      boost::json::parse(render_with_facts(request_of("GET", "/v1/status"), report).body)
+          .as_object();
   CHECK(status.at("id") == "node0");
   CHECK(status.at("cluster") == "01J");
   CHECK(status.at("directory") == "00000000000000ff");
@@ -161,7 +163,8 @@ TEST_CASE("members are told with role, match, lag and last contact") {
                             .last_contact_us = 1000});
   report.members.push_back({.id = {"node1"}, .member = {.role = MemberRole::learner}, .lag = 41});
   const auto members =
-      boost::json::parse(render(request_of("GET", "/v1/members"), report).body).at("members");
+      boost::json::parse(render_with_facts(request_of("GET", "/v1/members"), report).body)
+          .at("members");
   REQUIRE(members.as_array().size() == 2);
   const auto& first = members.as_array()[0];
   CHECK(first.at("id") == "node0");
@@ -181,11 +184,11 @@ TEST_CASE("members are told with role, match, lag and last contact") {
 TEST_CASE("the leader is named, or 503") {
   StatusReport report;
   const HttpRequest request = request_of("GET", "/v1/leader");
-  CHECK(render(request, report).status == 503);
+  CHECK(render_with_facts(request, report).status == 503);
   report.leader = NodeId{"node2"};
   report.leader_http_address = "c:11000";
   report.term = {3};
-  const HttpResponse response = render(request, report);
+  const HttpResponse response = render_with_facts(request, report);
   CHECK(response.status == 200);
   CHECK(response.body == R"({"id":"node2","http_address":"c:11000","term":3})"
                          "\n");
@@ -201,13 +204,13 @@ TEST_CASE("ready is a voter that knows a leader and is caught up") {
   report.term = {3};
   report.applied = {7};
   const HttpRequest request = request_of("GET", "/readyz");
-  CHECK(render(request, report).status == 200);
-  CHECK(render(request, report).body ==
+  CHECK(render_with_facts(request, report).status == 200);
+  CHECK(render_with_facts(request, report).body ==
         "ok: node2 leads in term 3\nok: this node is a voter\nok: this node has applied entry 7, "
         "and so all that the leader had committed lately\n");
   std::set<std::string> reasons;
   const auto unready = [&](const StatusReport& one) {
-    const HttpResponse response = render(request, one);
+    const HttpResponse response = render_with_facts(request, one);
     CHECK(response.status == 503);
     const std::size_t reason = response.body.find("not ready: ");
     REQUIRE(reason != std::string::npos);
@@ -235,9 +238,9 @@ TEST_CASE("ready is a voter that knows a leader and is caught up") {
   CHECK(reasons.size() == 5);
   changed = report;
   changed.disk_space = DiskSpace::low;
-  CHECK(render(request, changed).status == 200);
-  CHECK(render(request, changed).body.ends_with("\nbut: its disk is full\n"));
-  CHECK(render(request, Refused{ErrorCode::busy, "full"}).status == 429);
+  CHECK(render_with_facts(request, changed).status == 200);
+  CHECK(render_with_facts(request, changed).body.ends_with("\nbut: its disk is full\n"));
+  CHECK(render_with_facts(request, Refused{ErrorCode::busy, "full"}).status == 429);
 }
 
 TEST_CASE("livez and version need no replica") {
@@ -256,7 +259,7 @@ TEST_CASE("livez and version need no replica") {
 
 TEST_CASE("a raw read is answered with the bytes themselves") {
   const std::string bytes("\0\xff\r\n", 4);
-  const HttpResponse found = render(request_of("GET", "/v1/kv/a"), Found{bytes, {9}});
+  const HttpResponse found = render_with_facts(request_of("GET", "/v1/kv/a"), Found{bytes, {9}});
   CHECK(found.body == bytes);
   CHECK(header_of(found, "Content-Type") == "application/octet-stream");
   CHECK(header_of(found, "X-Graftd-Revision") == "9");

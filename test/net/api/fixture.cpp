@@ -1,5 +1,7 @@
 #include "test/net/api/fixture.hpp"
 
+#include "net/api/answer.hpp"
+
 #include <boost/json/parse.hpp>
 #include <doctest/doctest.h>
 
@@ -33,6 +35,23 @@ boost::json::value error_of(const HttpResponse& response) {
 std::string header_of(const HttpResponse& response, std::string_view name) {
   const std::string* value = response.header(name);
   return value == nullptr ? "(none)" : *value;
+}
+
+HttpResponse refusal_of(const HttpRequest& request, const ApiLimits& limits) {
+  auto result = read_api(request, limits);
+  REQUIRE(std::holds_alternative<HttpResponse>(result));
+  return std::get<HttpResponse>(std::move(result));
+}
+
+HttpRequest with(HttpRequest request, std::string name, std::string value) {
+  request.headers.emplace_back(std::move(name), std::move(value));
+  return request;
+}
+
+HttpResponse render(const HttpRequest& request, Outcome outcome) {
+  const Answer answer{
+      .id = {1}, .outcome = std::move(outcome), .term = {7}, .applied = {42}, .leader = {}};
+  return render_answer(call_of(request).topic, answer, {});
 }
 
 }  // namespace graftd::test

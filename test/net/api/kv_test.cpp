@@ -24,12 +24,6 @@ T asked(const HttpRequest& request, const ApiLimits& limits = {}) {
   return std::get<T>(*call.request);
 }
 
-HttpResponse refusal_of(const HttpRequest& request, const ApiLimits& limits = {}) {
-  auto result = read_api(request, limits);
-  REQUIRE(std::holds_alternative<HttpResponse>(result));
-  return std::get<HttpResponse>(std::move(result));
-}
-
 unsigned status_of(const HttpRequest& request, const ApiLimits& limits = {}) {
   const auto result = read_api(request, limits);
   const auto* refused = std::get_if<HttpResponse>(&result);

@@ -24,12 +24,6 @@ bool is_refused(const std::string& method, const std::string& target) {
   return response != nullptr && response->status == 400;
 }
 
-HttpResponse render(const HttpRequest& request, Outcome outcome) {
-  const Answer answer{
-      .id = {1}, .outcome = std::move(outcome), .term = {7}, .applied = {42}, .leader = {}};
-  return render_answer(call_of(request).topic, answer, {});
-}
-
 }  // namespace
 
 TEST_CASE("what is asked of leases") {

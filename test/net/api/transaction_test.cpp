@@ -13,26 +13,9 @@ using namespace graftd::test;
 
 namespace {
 
-HttpRequest with(HttpRequest request, std::string name, std::string value) {
-  request.headers.emplace_back(std::move(name), std::move(value));
-  return request;
-}
-
-HttpResponse refusal_of(const HttpRequest& request) {
-  auto read = read_api(request, {});
-  REQUIRE(std::holds_alternative<HttpResponse>(read));
-  return std::get<HttpResponse>(std::move(read));
-}
-
 KeyTransaction transaction_of(const HttpRequest& request) {
   const ApiCall call = call_of(request);
   return std::get<TransactionRequest>(call.request.value()).transaction;
-}
-
-HttpResponse render(const HttpRequest& request, Outcome outcome) {
-  const Answer answer{
-      .id = {1}, .outcome = std::move(outcome), .term = {7}, .applied = {42}, .leader = {}};
-  return render_answer(call_of(request).topic, answer, {});
 }
 
 const Cell cell{"a", {"x", {7}, {{5}, 3}}};

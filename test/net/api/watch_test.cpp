@@ -13,16 +13,11 @@ using namespace graftd::test;
 
 namespace {
 
-HttpRequest with(HttpRequest request, std::string name, std::string value) {
-  request.headers.emplace_back(std::move(name), std::move(value));
-  return request;
-}
-
 WatchRequest watch_of(const HttpRequest& request) {
   return std::get<WatchRequest>(call_of(request).request.value());
 }
 
-std::string refusal_of(const std::string& target) {
+std::string refusal_of_watch(const std::string& target) {
   auto read = read_api(request_of("GET", target), {});
   REQUIRE(std::holds_alternative<HttpResponse>(read));
   return std::get<HttpResponse>(read).body;
@@ -48,9 +43,9 @@ TEST_CASE("what is watched, and from where on") {
   CHECK(watch_of(some).with_before);
   // A browser that comes back asks for the same again.
   CHECK(watch_of(with(some, "last-event-id", "12")).from == Revision{13});
-  CHECK(refusal_of("/v1/watch?since=0").find("1 or more") != std::string::npos);
-  CHECK(refusal_of("/v1/watch?key=a&prefix=b").find("watch one key") != std::string::npos);
-  CHECK(refusal_of("/v1/watch?mark=1h").find("signs of life") != std::string::npos);
+  CHECK(refusal_of_watch("/v1/watch?since=0").find("1 or more") != std::string::npos);
+  CHECK(refusal_of_watch("/v1/watch?key=a&prefix=b").find("watch one key") != std::string::npos);
+  CHECK(refusal_of_watch("/v1/watch?mark=1h").find("signs of life") != std::string::npos);
 }
 
 TEST_CASE("the changes of a revision come together, as events or as lines") {

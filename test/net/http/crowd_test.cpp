@@ -16,7 +16,7 @@ using namespace graftd::test;
 namespace {
 
 const std::string health_check = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
-const std::string plain_get = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n";
+const std::string get_of_a_crowd = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n";
 
 std::size_t bytes_in_use() {
   const auto info = ::mallinfo2();
@@ -54,7 +54,7 @@ TEST_CASE("health checks are answered while uploads that stall hold all the memo
   const auto uploads =
       crowd_of(server, 60, "POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
   REQUIRE(server.eventually([&] { return server.server().in_flight_bytes() == 60 * 65536; }));
-  CHECK(status_of(answer_to(server, plain_get)) == 429);
+  CHECK(status_of(answer_to(server, get_of_a_crowd)) == 429);
   CHECK(status_of(answer_to(server, health_check)) == 200);
   CHECK(status_of(answer_to(
             server, "POST /join HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody")) == 200);
@@ -76,7 +76,7 @@ TEST_CASE("health checks are answered while others have all connections") {
   ServerThread server(options);
   const auto crowd = crowd_of(server, 3, "");
   REQUIRE(server.eventually([&] { return server.server().connections() == 3; }));
-  const std::string refused = answer_to(server, plain_get);
+  const std::string refused = answer_to(server, get_of_a_crowd);
   CHECK(status_of(refused) == 429);
   CHECK(contains(refused, "3 connections are open"));
   const std::string healthy = answer_to(server, health_check);
@@ -92,12 +92,12 @@ TEST_CASE("who has asked nothing for a while gives way to who comes") {
   std::vector<RawClient> clients;
   for (int i = 0; i < 9; ++i) {
     clients.emplace_back(server.port());
-    clients.back().send(plain_get);
+    clients.back().send(get_of_a_crowd);
     CHECK(status_of(clients.back().answer()) == 200);
     std::this_thread::sleep_for(options.gives_way_after);
   }
   CHECK(server.server().connections() == 3);
-  clients.back().send(plain_get);
+  clients.back().send(get_of_a_crowd);
   CHECK(status_of(clients.back().answer()) == 200);
   CHECK(clients.front().at_end());
 }
@@ -112,11 +112,11 @@ TEST_CASE("answers that nobody takes fill no more memory than there is for them"
   std::vector<RawClient> crowd;
   for (int i = 0; i < 12; ++i) {
     crowd.emplace_back(server.port(), 4096);
-    crowd.back().send(plain_get);
+    crowd.back().send(get_of_a_crowd);
   }
   REQUIRE(server.eventually([&] { return server.server().refusals() >= 8; }));
   CHECK(server.server().in_flight_bytes() <= 4 * answer_bytes);
-  CHECK(body_of(answer_to(server, plain_get)).size() == answer_bytes);
+  CHECK(body_of(answer_to(server, get_of_a_crowd)).size() == answer_bytes);
 }
 
 TEST_CASE("who took its answer and stays holds no memory of it") {
@@ -128,7 +128,7 @@ TEST_CASE("who took its answer and stays holds no memory of it") {
   std::vector<RawClient> crowd;
   for (int i = 0; i < 40; ++i) {
     crowd.emplace_back(server.port());
-    crowd.back().send(plain_get);
+    crowd.back().send(get_of_a_crowd);
     REQUIRE(body_of(crowd.back().answer()).size() == answer_bytes);
   }
   CHECK(bytes_in_use() < before + 8 * answer_bytes);

@@ -13,7 +13,7 @@ namespace {
 const GuardOptions options = {.hosts = {"own.example"}, .page_paths = "/api/"};
 
 // 200, or what the request is refused with.
-unsigned status_of(const std::string& method, const std::string& path, HttpHeaders headers) {
+unsigned verdict_on(const std::string& method, const std::string& path, HttpHeaders headers) {
   HttpRequest request;
   request.method = method;
   request.path = path;
@@ -31,14 +31,14 @@ std::string message_of(HttpHeaders headers) {
   return refusal->body;
 }
 
-struct Row {
+struct GuardRow {
   std::string who;
   HttpHeaders headers;
   unsigned status;
 };
 
 // For GET and for POST alike.
-const std::vector<Row> rows = {
+const std::vector<GuardRow> rows = {
     // Programs that are no browsers: by any name.
     {"curl, an address", {{"host", "10.0.0.1:11000"}}, 200},
     {"curl, a container's name", {{"host", "node0:11000"}}, 200},
@@ -129,15 +129,15 @@ const std::vector<Row> rows = {
 }  // namespace
 
 TEST_CASE("browsers are answered for the server's own pages, other programs always") {
-  for (const Row& row : rows) {
+  for (const GuardRow& row : rows) {
     CAPTURE(row.who);
-    CHECK(status_of("GET", "/key/a", row.headers) == row.status);
-    CHECK(status_of("POST", "/key", row.headers) == row.status);
+    CHECK(verdict_on("GET", "/key/a", row.headers) == row.status);
+    CHECK(verdict_on("POST", "/key", row.headers) == row.status);
   }
 }
 
 TEST_CASE("only a request with a header that tells of a page needs the guard") {
-  for (const Row& row : rows) {
+  for (const GuardRow& row : rows) {
     CAPTURE(row.who);
     const bool tells = std::any_of(row.headers.begin(), row.headers.end(), [](const auto& header) {
       return tells_of_page(header.first);
@@ -151,21 +151,21 @@ TEST_CASE("a link on another site may lead here, a form may not") {
                                {"sec-fetch-site", "cross-site"},
                                {"sec-fetch-mode", "navigate"},
                                {"sec-fetch-dest", "document"}};
-  CHECK(status_of("GET", "/", headers) == 200);
-  CHECK(status_of("POST", "/log", headers) == 403);
+  CHECK(verdict_on("GET", "/", headers) == 200);
+  CHECK(verdict_on("POST", "/log", headers) == 403);
 }
 
 TEST_CASE("where only pages ask, the name counts whoever asks") {
   for (const char* host :
        {"localhost:8090", "127.0.0.1", "[::1]:8090", "vizor:8090", "Own.Example:1"}) {
     CAPTURE(host);
-    CHECK(status_of("GET", "/api/status", {{"host", host}}) == 200);
+    CHECK(verdict_on("GET", "/api/status", {{"host", host}}) == 200);
   }
   for (const char* host :
        {"evil.example", "localhost.evil.example:8090", "127.0.0.1.evil.example"}) {
     CAPTURE(host);
-    CHECK(status_of("GET", "/api/status", {{"host", host}}) == 421);
-    CHECK(status_of("GET", "/apis", {{"host", host}}) == 200);
+    CHECK(verdict_on("GET", "/api/status", {{"host", host}}) == 421);
+    CHECK(verdict_on("GET", "/apis", {{"host", host}}) == 200);
   }
 }
 

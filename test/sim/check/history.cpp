@@ -32,7 +32,7 @@ bool has_pair(const Command& command, const std::string& key, const std::string&
 
 }  // namespace
 
-std::vector<History::Effect> History::effects_of(const std::vector<Entry>& log) {
+std::vector<ClientHistory::Effect> ClientHistory::effects_of(const std::vector<Entry>& log) {
   std::set<std::pair<std::string, std::uint64_t>> seen;
   Sessions sessions;  // which of the first are refused is a rule of theirs
   std::vector<Effect> effects;
@@ -56,7 +56,7 @@ std::vector<History::Effect> History::effects_of(const std::vector<Entry>& log) 
   return effects;
 }
 
-std::size_t History::called(Request request) {
+std::size_t ClientHistory::called(Request request) {
   operations_.push_back({.request = std::move(request),
                          .called = ++time_,
                          .returned = {},
@@ -65,16 +65,16 @@ std::size_t History::called(Request request) {
   return operations_.size() - 1;
 }
 
-void History::returned(std::size_t operation, const std::optional<Outcome>& outcome) {
+void ClientHistory::returned(std::size_t operation, const std::optional<Outcome>& outcome) {
   operations_[operation].returned = ++time_;
   operations_[operation].outcome = outcome;
 }
 
-void History::repeated(std::size_t operation, const Outcome& outcome) {
+void ClientHistory::repeated(std::size_t operation, const Outcome& outcome) {
   operations_[operation].repeats.push_back(outcome);
 }
 
-void History::check(const std::vector<Entry>& log) const {
+void ClientHistory::check(const std::vector<Entry>& log) const {
   const std::vector<Effect> effects = effects_of(log);
   check_each_once(effects);
   check_transactions(effects);
@@ -98,7 +98,7 @@ void History::check(const std::vector<Entry>& log) const {
     }
   }
   check_revisions(log, model, told, asked);
-  std::map<std::string, std::vector<Operation>> keys = by_key();
+  std::map<std::string, std::vector<viz::Operation>> keys = by_key();
   for (auto& [key, operations] : keys) {
     require(check_linearizability(std::move(operations)) != Linearizability::no,
             "linearizability",
@@ -107,7 +107,7 @@ void History::check(const std::vector<Entry>& log) const {
 }
 
 // Each value is written by one operation only, so that the log tells what became of it.
-void History::check_each_once(const std::vector<Effect>& log) const {
+void ClientHistory::check_each_once(const std::vector<Effect>& log) const {
   std::map<Write, std::size_t> written;
   for (std::size_t i = 0; i < log.size(); ++i) {
     if (const auto* put = std::get_if<Put>(&log[i].command); put != nullptr && log[i].first) {
@@ -127,7 +127,7 @@ void History::check_each_once(const std::vector<Effect>& log) const {
 
 // Each writes a value of its own, so two alike are one that was carried out twice. Those that write
 // nothing are by servers: they want the store to count, or a lease to end.
-void History::check_transactions(const std::vector<Effect>& log) const {
+void ClientHistory::check_transactions(const std::vector<Effect>& log) const {
   std::set<std::string> written;
   for (const Effect& effect : log) {
     const auto* transaction = std::get_if<KeyTransaction>(&effect.command);
@@ -159,7 +159,7 @@ void History::check_transactions(const std::vector<Effect>& log) const {
 }
 
 // A repetition changes nothing, and is told where the write was carried out.
-void History::check_repeats(const ClientOperation& operation) {
+void ClientHistory::check_repeats(const ClientOperation& operation) {
   const auto* first = operation.outcome ? std::get_if<Applied>(&*operation.outcome) : nullptr;
   const auto* decided = operation.outcome ? std::get_if<Decided>(&*operation.outcome) : nullptr;
   for (const Outcome& outcome : operation.repeats) {
@@ -177,8 +177,8 @@ void History::check_repeats(const ClientOperation& operation) {
   }
 }
 
-void History::check_refused(const std::map<Write, std::size_t>& written,
-                            const ClientOperation& operation) const {
+void ClientHistory::check_refused(const std::map<Write, std::size_t>& written,
+                                  const ClientOperation& operation) const {
   const auto* put = std::get_if<PutRequest>(&operation.request);
   if (put == nullptr || !operation.outcome ||
       !std::holds_alternative<Refused>(*operation.outcome)) {
@@ -195,9 +195,9 @@ void History::check_refused(const std::map<Write, std::size_t>& written,
 }
 
 // What was acknowledged is in the log where the answer says, and what was read was written there.
-void History::check_against(const std::vector<Effect>& log,
-                            const KeyModel& model,
-                            const ClientOperation& operation) const {
+void ClientHistory::check_against(const std::vector<Effect>& log,
+                                  const KeyModel& model,
+                                  const ClientOperation& operation) const {
   if (!operation.outcome) {
     return;
   }
@@ -238,9 +238,9 @@ void History::check_against(const std::vector<Effect>& log,
              *operation.outcome);
 }
 
-void History::add_put(std::map<std::string, std::vector<Operation>>& keys,
-                      const ClientOperation& operation,
-                      const PutRequest& put) {
+void ClientHistory::add_put(std::map<std::string, std::vector<viz::Operation>>& keys,
+                            const ClientOperation& operation,
+                            const PutRequest& put) {
   const bool known = operation.returned && !is_unknown(operation.outcome);
   for (const KeyValue& pair : put.pairs) {
     keys[pair.key].push_back({.kind = OperationKind::write,
@@ -250,8 +250,8 @@ void History::add_put(std::map<std::string, std::vector<Operation>>& keys,
   }
 }
 
-std::map<std::string, std::vector<Operation>> History::by_key() const {
-  std::map<std::string, std::vector<Operation>> keys;
+std::map<std::string, std::vector<viz::Operation>> ClientHistory::by_key() const {
+  std::map<std::string, std::vector<viz::Operation>> keys;
   for (const ClientOperation& operation : operations_) {
     if (operation.outcome && std::holds_alternative<Refused>(*operation.outcome)) {
       continue;

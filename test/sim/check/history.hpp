@@ -16,11 +16,10 @@
 
 namespace graftd::sim {
 
-using viz::Operation;
 using viz::OperationKind;
 
 // What all clients did and were told, and whether that can be true.
-class History {
+class ClientHistory {
  public:
   // Returns the operation's number.
   std::size_t called(Request request);
@@ -71,8 +70,8 @@ class History {
   void check_each_once(const std::vector<Effect>& log) const;
   void check_refused(const std::map<Write, std::size_t>& written,
                      const ClientOperation& operation) const;
-  std::map<std::string, std::vector<Operation>> by_key() const;
-  static void add_put(std::map<std::string, std::vector<Operation>>& keys,
+  std::map<std::string, std::vector<viz::Operation>> by_key() const;
+  static void add_put(std::map<std::string, std::vector<viz::Operation>>& keys,
                       const ClientOperation& operation,
                       const PutRequest& put);
 

@@ -312,7 +312,7 @@ void check_answer(const std::vector<Entry>& log,
   }
 }
 
-struct Moment {
+struct CallOrReturn {
   std::uint64_t time = 0;
   std::size_t which = 0;
   bool returns = false;
@@ -320,15 +320,15 @@ struct Moment {
 
 // Whoever asks after an answer has come sees at least what that one showed.
 void check_order(const std::vector<AskedOfKeys>& asked) {
-  std::vector<Moment> moments;
+  std::vector<CallOrReturn> moments;
   for (std::size_t i = 0; i < asked.size(); ++i) {
     moments.push_back({asked[i].called, i, false});
     moments.push_back({asked[i].returned, i, true});
   }
-  std::ranges::sort(moments, {}, &Moment::time);
+  std::ranges::sort(moments, {}, &CallOrReturn::time);
   std::vector<Revision> floors(asked.size());
   Revision shown;
-  for (const Moment& moment : moments) {
+  for (const CallOrReturn& moment : moments) {
     if (!moment.returns) {
       floors[moment.which] = shown;
     } else if (const std::optional<Revision> told = revision_told(asked[moment.which])) {

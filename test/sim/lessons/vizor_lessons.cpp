@@ -23,18 +23,18 @@ namespace {
 constexpr std::uint16_t port_default = 8095;
 constexpr Duration stop_grace = std::chrono::seconds(1);
 
-struct Words {
+struct LessonWords {
   std::string address = to_string(HostPort{"127.0.0.1", port_default});
 };
 
-void declare(CLI::App& app, Words& words) {
+void declare(CLI::App& app, LessonWords& words) {
   app.set_help_flag();
   app.add_option(
          "--addr", words.address, "where the page is, on this machine (default 127.0.0.1:8095)")
       ->type_name("HOST:PORT");
 }
 
-viz::VizorOptions options_of(const Words& words) {
+viz::VizorOptions options_of(const LessonWords& words) {
   const HostPort address = parse_host_port("-addr", words.address, port_default);
   if (!is_this_machine(address.host)) {
     throw BadUsage("-addr: the lessons are for this machine, and \"" + address.host +
@@ -79,7 +79,7 @@ int serve(const viz::VizorOptions& options) {
 }  // namespace
 
 Manual vizor_lessons_manual() {
-  Words words;
+  LessonWords words;
   CLI::App app;
   declare(app, words);
   return {.name = "lessons",
@@ -94,7 +94,7 @@ Manual vizor_lessons_manual() {
 }
 
 int vizor_lessons_main(std::vector<std::string> arguments) {
-  Words words;
+  LessonWords words;
   CLI::App app;
   declare(app, words);
   const Parsed parsed = parse(app, arguments);

@@ -14,38 +14,38 @@ namespace {
 
 using viz::story::Incident;
 
-std::string line_at(const std::string& clock,
-                    const std::string& message,
-                    const std::string& fields = "") {
+std::string excerpt_at(const std::string& clock,
+                       const std::string& message,
+                       const std::string& fields = "") {
   return R"({"level":"info","ts":"2026-12-18T)" + clock + R"(Z","msg":")" + message + "\"" +
          fields + "}\n";
 }
 
 std::string lost(const std::string& clock, const std::string& peer, const std::string& error) {
-  return line_at(clock,
-                 "peer became inactive (message send to peer failed)",
-                 R"(,"peer-id":")" + peer + R"(","error":")" + error + "\"");
+  return excerpt_at(clock,
+                    "peer became inactive (message send to peer failed)",
+                    R"(,"peer-id":")" + peer + R"(","error":")" + error + "\"");
 }
 
-std::string found(const std::string& clock, const std::string& peer) {
-  return line_at(clock, "peer became active", R"(,"peer-id":")" + peer + "\"");
+std::string found_in_excerpt(const std::string& clock, const std::string& peer) {
+  return excerpt_at(clock, "peer became active", R"(,"peer-id":")" + peer + "\"");
 }
 
-std::string begun(const std::string& clock, const std::string& id, const std::string& found) {
-  return line_at(clock, "starting an etcd server", R"(,"member-initialized":true)") +
-         line_at(clock, "newRaft " + id + " [peers: [], " + found + "]") +
-         line_at(clock, id + " switched to configuration voters=(170 187 204)");
+std::string begun(const std::string& clock, const std::string& id, const std::string& kept) {
+  return excerpt_at(clock, "starting an etcd server", R"(,"member-initialized":true)") +
+         excerpt_at(clock, "newRaft " + id + " [peers: [], " + kept + "]") +
+         excerpt_at(clock, id + " switched to configuration voters=(170 187 204)");
 }
 
 // What is told of all but the beginning, the oldest first.
-std::vector<std::string> heads(const std::vector<LogFile>& files) {
-  std::vector<std::string> heads;
+std::vector<std::string> heads_of_excerpts(const std::vector<LogFile>& files) {
+  std::vector<std::string> told;
   for (const Incident& incident : read_logs(files).story.incidents) {
     if (incident.kind != "first-election") {
-      heads.insert(heads.begin(), to_text(incident.head));
+      told.insert(told.begin(), to_text(incident.head));
     }
   }
-  return heads;
+  return told;
 }
 
 std::vector<std::string> kinds(const std::vector<LogFile>& files) {
@@ -105,12 +105,12 @@ TEST_CASE("a clock is put right by connections when no election does it") {
       continue;
     }
     std::vector<LogFile> files = recorded_logs(run);
-    const Heads right = heads(files);
+    const Heads right = heads_of_excerpts(files);
     std::string& text = files.at(2).text;
     for (std::size_t at = text.find("T21:"); at != std::string::npos; at = text.find("T21:", at)) {
       text.replace(at, 4, "T23:");
     }
-    CHECK(heads(files) == right);
+    CHECK(heads_of_excerpts(files) == right);
   }
 }
 
@@ -118,43 +118,46 @@ TEST_CASE("a connection that is reset after a partition is no end of a process")
   const std::string reset =
       "failed to write bb on stream Message (write tcp 10.9.0.10:2380->"
       "10.9.0.11:35686: write: connection reset by peer)";
-  const std::string log = line_at("19:36:13.501", "raft.node: aa elected leader bb at term 2") +
-                          found("19:36:24.291", "bb") + lost("19:36:24.559", "bb", reset) +
-                          found("19:36:24.727", "bb");
-  CHECK(heads({{"a.log", log}}).empty());
+  const std::string log = excerpt_at("19:36:13.501", "raft.node: aa elected leader bb at term 2") +
+                          found_in_excerpt("19:36:24.291", "bb") +
+                          lost("19:36:24.559", "bb", reset) +
+                          found_in_excerpt("19:36:24.727", "bb");
+  CHECK(heads_of_excerpts({{"a.log", log}}).empty());
 }
 
 TEST_CASE("members that begin anew without a farewell were down, and nobody knows since when") {
   const std::string before = "term: 2, commit: 12, applied: 0, lastindex: 13, lastterm: 2";
   const auto log = [&](const std::string& id, const std::string& clock) {
     return begun("19:11:39.000", id, "term: 0, commit: 0, applied: 0, lastindex: 0, lastterm: 0") +
-           line_at("19:11:40.020", "raft.node: " + id + " elected leader aa at term 2") +
+           excerpt_at("19:11:40.020", "raft.node: " + id + " elected leader aa at term 2") +
            begun(clock, id, before);
   };
-  const std::string won = line_at("19:11:49.308", "aa became candidate at term 3") +
-                          line_at("19:11:49.319", "aa became leader at term 3");
+  const std::string won = excerpt_at("19:11:49.308", "aa became candidate at term 3") +
+                          excerpt_at("19:11:49.319", "aa became leader at term 3");
   const std::vector<LogFile> all = {{"a.log", log("aa", "19:11:48.678") + won},
                                     {"b.log", log("bb", "19:11:48.631")},
                                     {"c.log", log("cc", "19:11:48.814")}};
-  CHECK(heads(all) == Heads{"All three nodes were down. No write could be confirmed for at least "
-                            "0.69 s."});
-  const std::string back = line_at("19:11:48.900", "raft.node: bb elected leader aa at term 2");
-  CHECK(heads({{"b.log", log("bb", "19:11:48.631") + back}}) ==
+  CHECK(heads_of_excerpts(all) ==
+        Heads{"All three nodes were down. No write could be confirmed for at least "
+              "0.69 s."});
+  const std::string back = excerpt_at("19:11:48.900", "raft.node: bb elected leader aa at term 2");
+  CHECK(heads_of_excerpts({{"b.log", log("bb", "19:11:48.631") + back}}) ==
         Heads{"b was started again. aa kept leading."});
 }
 
 TEST_CASE("a full database is one incident, until the alarm is lifted") {
   const std::string who = R"(,"alarm":"NOSPACE","from":"cc")";
-  const std::string raised = line_at("19:14:07.677", "alarm raised", who);
-  const std::string named = line_at("19:14:00.000", "cc became follower at term 2");
+  const std::string raised = excerpt_at("19:14:07.677", "alarm raised", who);
+  const std::string named = excerpt_at("19:14:00.000", "cc became follower at term 2");
   const ReadLogs open =
       read_logs({{"a.log", raised}, {"b.log", raised}, {"c.log", named + raised}});
   REQUIRE(open.story.incidents.size() == 1);
   CHECK(open.story.incidents.front().kind == "database-full");
   CHECK(open.story.incidents.front().members == Heads{"c"});
   CHECK_FALSE(open.story.incidents.front().to);
-  CHECK(heads({{"a.log", raised + line_at("19:14:19.677", "alarm disarmed", who)}}) ==
-        Heads{"The database was full. New data was refused for 12 s."});
+  CHECK(
+      heads_of_excerpts({{"a.log", raised + excerpt_at("19:14:19.677", "alarm disarmed", who)}}) ==
+      Heads{"The database was full. New data was refused for 12 s."});
 }
 
 TEST_CASE("lines of several members in one file that name nobody are nobody's") {

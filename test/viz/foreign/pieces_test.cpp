@@ -14,14 +14,14 @@ namespace {
 
 using Heads = std::vector<std::string>;
 
-Heads heads(const std::vector<LogFile>& files) {
-  Heads heads;
+Heads heads_of_pieces(const std::vector<LogFile>& files) {
+  Heads told;
   for (const auto& incident : read_logs(files).story.incidents) {
     if (incident.kind != "first-election") {
-      heads.insert(heads.begin(), to_text(incident.head));
+      told.insert(told.begin(), to_text(incident.head));
     }
   }
-  return heads;
+  return told;
 }
 
 // Empty without the recorded runs.
@@ -51,18 +51,19 @@ TEST_CASE("who joins tells of no election: its cluster was led before") {
     return;
   }
   const Heads told = {"node3 joined.", "node3 was removed, as asked."};
-  CHECK(heads({files.at(3)}) == told);
+  CHECK(heads_of_pieces({files.at(3)}) == told);
   for (LogFile& file : files) {
     cut_before(file.text, "17239015190271179031");  // the first list with node3
   }
-  CHECK(heads(files) == told);
+  CHECK(heads_of_pieces(files) == told);
 }
 
 TEST_CASE("one loss of a leader is told once when only one member tells it") {
   const std::vector<LogFile> files = run("leader-paused");
   if (!files.empty()) {
-    CHECK(heads({files.at(1)}) == Heads{"node1 lost its leader 127.0.0.10:26380. 127.0.0.12:26580 "
-                                        "took over after 1.3 to 2.3 s."});
+    CHECK(heads_of_pieces({files.at(1)}) ==
+          Heads{"node1 lost its leader 127.0.0.10:26380. 127.0.0.12:26580 "
+                "took over after 1.3 to 2.3 s."});
   }
 }
 
@@ -86,13 +87,13 @@ TEST_CASE("the same log twice tells nothing twice") {
 
 TEST_CASE("of the logs of two clusters one is told, and no rule is broken by both") {
   std::vector<LogFile> files = run("leader-killed");
-  const Heads told = heads(run("follower-restarted"));
+  const Heads told = heads_of_pieces(run("follower-restarted"));
   for (LogFile& file : run("follower-restarted")) {
     files.push_back(std::move(file));
   }
   if (!files.empty()) {
     CHECK(read_logs(files).broken_rules == 0);
-    CHECK(heads(files).size() == told.size());
+    CHECK(heads_of_pieces(files).size() == told.size());
   }
 }
 
@@ -107,7 +108,7 @@ TEST_CASE("a log in two pieces that begin in the same second is of no member tha
   REQUIRE(middle != std::string::npos);
   pieces.at(1) = {"node1.log.1", whole.substr(0, middle)};
   pieces.push_back({"node1.log", whole.substr(middle)});
-  CHECK(heads(pieces) == heads(files));
+  CHECK(heads_of_pieces(pieces) == heads_of_pieces(files));
 }
 
 // etcd-io/etcd#9668
@@ -118,7 +119,7 @@ TEST_CASE("an election is told by who voted in it") {
       "0] voted for 2a0965170762fd09 [logterm: 12251, index: 153343045] at term 12254\n"
       "Apr 29 10:17:53 k8s-0 etcd[1224]: raft.node: 134af6e5d3e35861 elected leader "
       "2a0965170762fd09 at term 12254\n";
-  CHECK(heads({{"k8s.log", log}}) == Heads{"2a0965170762fd09 was elected."});
+  CHECK(heads_of_pieces({{"k8s.log", log}}) == Heads{"2a0965170762fd09 was elected."});
 }
 
 TEST_CASE("clocks are put right by what is left of an election, and by a member that came back") {
@@ -137,11 +138,11 @@ TEST_CASE("clocks are put right by what is left of an election, and by a member 
       }
       cut_before(file.text, second);
     }
-    const Heads right = heads(files);
+    const Heads right = heads_of_pieces(files);
     replace(files.at(1).text, "T21:17:", "T21:22:");
     replace(files.at(1).text, "T21:18:", "T21:23:");
     replace(files.at(2).text, "T21:17:", "T21:15:");
     replace(files.at(2).text, "T21:18:", "T21:16:");
-    CHECK(heads(files) == right);
+    CHECK(heads_of_pieces(files) == right);
   }
 }

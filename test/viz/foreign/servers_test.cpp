@@ -12,14 +12,14 @@ using namespace graftd::test;
 namespace {
 
 // All but how it began.
-std::vector<std::string> heads(const ReadLogs& read) {
-  std::vector<std::string> heads;
+std::vector<std::string> heads_of_servers(const ReadLogs& read) {
+  std::vector<std::string> told;
   for (auto it = read.story.incidents.rbegin(); it != read.story.incidents.rend(); ++it) {
     if (it->kind != "first-election") {
-      heads.push_back(to_text(it->head));
+      told.push_back(to_text(it->head));
     }
   }
-  return heads;
+  return told;
 }
 
 // "34.747 WARN heartbeat timeout ...": the second within 19:21, the level, and the rest.
@@ -47,14 +47,14 @@ std::string json_log(const std::vector<std::string>& lines) {
 const std::string servers =
     R"("[{Suffrage:Voter ID:srv-a Address:10.9.0.10:8300} {Suffrage:Voter ID:srv-b )"
     R"(Address:10.9.0.11:8300} {Suffrage:Voter ID:srv-c Address:10.9.0.12:8300}]")";
-const std::string begins = "INFO initial configuration: index=1 servers=" + servers;
+const std::string servers_begin = "INFO initial configuration: index=1 servers=" + servers;
 
 }  // namespace
 
 // c was killed at 33.623.
 TEST_CASE("the log of the server that took over names the leader that was killed") {
   const std::string log = text_log(
-      {"27.323 " + begins,
+      {"27.323 " + servers_begin,
        "27.324 INFO entering follower state: follower=\"Node at 10.9.0.11:8300 [Follower]\" "
        "leader=",
        "34.782 WARN rejecting vote request since we have a leader: from=10.9.0.10:8300 "
@@ -68,7 +68,7 @@ TEST_CASE("the log of the server that took over names the leader that was killed
        "36.406 INFO election won: tally=2",
        "36.407 INFO entering leader state: leader=\"Node at 10.9.0.11:8300 [Leader]\""});
   const ReadLogs read = read_logs({{"b.log", log}});
-  CHECK(heads(read) ==
+  CHECK(heads_of_servers(read) ==
         std::vector<std::string>{"10.9.0.12:8300 stopped. b took over after 2.1 s."});
 }
 
@@ -85,7 +85,7 @@ TEST_CASE("a leader that heard too few did not stand still, and is elected again
        "56.812 INFO entering candidate state: node=\"Node at 10.9.0.10:8300 [Candidate]\" term=92",
        "56.840 INFO election won: term=92 tally=2",
        "56.840 INFO entering leader state: leader=\"Node at 10.9.0.10:8300 [Leader]\""});
-  CHECK(heads(read_logs({{"a.log", log}})) ==
+  CHECK(heads_of_servers(read_logs({{"a.log", log}})) ==
         std::vector<std::string>{
             "a and the others did not hear each other. a was elected again after 2.1 s."});
 }
@@ -128,5 +128,6 @@ TEST_CASE("servers that never say their address are told apart, and a leader tha
                   "\"leader\":\"10.9.0.11:8300\""})}});
   CHECK(read.missing.empty());
   CHECK(read.story.members.size() == 3);
-  CHECK(heads(read) == std::vector<std::string>{"c stood still. b took over after 4.0 s."});
+  CHECK(heads_of_servers(read) ==
+        std::vector<std::string>{"c stood still. b took over after 4.0 s."});
 }

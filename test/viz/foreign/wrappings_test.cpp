@@ -23,7 +23,7 @@ using Wrap = std::function<std::string(
 
 std::string member_of(const LogFile& file) { return file.name.substr(0, file.name.find('.')); }
 
-std::string joined(const std::vector<std::string>& lines) {
+std::string as_one_text(const std::vector<std::string>& lines) {
   std::string text;
   for (const std::string& line : lines) {
     text += line + "\n";
@@ -65,13 +65,13 @@ std::string packed(const std::string& text) {
   return out;
 }
 
-struct Form {
+struct Wrapping {
   const char* name;
   Wrap wrap;
 };
 
-const std::vector<Form>& forms() {
-  static const std::vector<Form> all = {
+const std::vector<Wrapping>& forms() {
+  static const std::vector<Wrapping> all = {
       {"as they are, one after the other", [](auto&, auto&, auto& line) { return line + "\n"; }},
       {"kubectl logs --prefix",
        [](auto& member, auto&, auto& line) { return "[pod/" + member + "/etcd] " + line + "\n"; }},
@@ -129,12 +129,12 @@ TEST_CASE("whatever was put around log lines, they tell the same") {
     }
     CAPTURE(run);
     const std::vector<std::string> told = told_by(read_logs(plain));
-    for (const Form& form : forms()) {
+    for (const Wrapping& form : forms()) {
       const std::string name = form.name;
       CAPTURE(name);
       const ReadLogs logs = read_logs(wrapped(run, form.wrap));
       CHECK(logs.figures.not_understood == 0);
-      CHECK(joined(told_by(logs)) == joined(told));
+      CHECK(as_one_text(told_by(logs)) == as_one_text(told));
     }
   }
 }
@@ -147,7 +147,7 @@ TEST_CASE("packed files are read, also when their end is missing") {
     for (LogFile& file : files) {
       file = {file.name + ".gz", packed(file.text)};
     }
-    CHECK(joined(told_by(read_logs(files))) == joined(told));
+    CHECK(as_one_text(told_by(read_logs(files))) == as_one_text(told));
     files.front().text.resize(files.front().text.size() / 2);
     const ReadLogs cut = read_logs(files);
     CHECK(cut.figures.broken == std::vector<std::string>{files.front().name});
@@ -168,6 +168,6 @@ TEST_CASE("a clock that is hours off, and one that is by seconds, are put right 
          at = text.find("T21:1", at)) {
       text.replace(at, 4, "T04:");  // node0 is 17 hours behind
     }
-    CHECK(joined(told_by(read_logs(files))) == joined(told_by(right)));
+    CHECK(as_one_text(told_by(read_logs(files))) == as_one_text(told_by(right)));
   }
 }

@@ -14,18 +14,18 @@ using viz::Way;
 
 namespace {
 
-const std::string id(64, 'a');
+const std::string long_id(64, 'a');
 
 // The same line as log-pilot sends it and as the engine does.
 std::string from_file(const std::string& line, std::uint64_t offset) {
   return R"({"@timestamp":"2026-11-23T06:49:32.685Z","docker_container":"web","stream":"stdout",)"
          R"("source":"/host/var/lib/docker/containers/)" +
-         id + "/" + id + R"(-json.log","offset":)" + std::to_string(offset) + R"(,"message":")" +
-         line + "\"}";
+         long_id + "/" + long_id + R"(-json.log","offset":)" + std::to_string(offset) +
+         R"(,"message":")" + line + "\"}";
 }
 
 std::string from_engine(const std::string& line, const std::string& nanoseconds) {
-  return R"({"message":")" + line + R"(","node":"web","container_id":")" + id +
+  return R"({"message":")" + line + R"(","node":"web","container_id":")" + long_id +
          R"(","stream":"stdout","@timestamp":"2026-11-23T06:49:32.685)" + nanoseconds +
          R"(Z","source":"engine"})";
 }

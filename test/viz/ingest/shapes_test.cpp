@@ -21,7 +21,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr const char* id = "4e6dca76f3e38fb8b39631e9bb3a19f9150cc82b1dab84f71d4622a08db20bfb";
+constexpr const char* container_id =
+    "4e6dca76f3e38fb8b39631e9bb3a19f9150cc82b1dab84f71d4622a08db20bfb";
 
 viz::StoredEvent only_event(const std::string& body) {
   Ingest ingest;
@@ -154,7 +155,7 @@ TEST_CASE("keys of hclog at the root need no message") {
 
 TEST_CASE("a document without a name goes by its container") {
   const std::string source =
-      std::string("/var/lib/docker/containers/") + id + "/" + id + "-json.log";
+      std::string("/var/lib/docker/containers/") + container_id + "/" + container_id + "-json.log";
   CHECK(only_event("{\"message\":\"x\",\"source\":\"" + source + "\"}").node == "4e6dca76f3e3");
   CHECK(only_event(R"({"message":"x"})").node == "unknown");
   CHECK(only_event(R"({"message":"x","node":true})").node == "true");

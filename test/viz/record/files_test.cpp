@@ -24,7 +24,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::uint64_t all_bytes = std::uint64_t{1} << 30;
-constexpr std::int64_t second_us = 1'000'000;
 
 struct Directory {
   Directory() {

@@ -1,11 +1,14 @@
 #include "viz/record/journal.hpp"
 
+#include "test/viz/fixture.hpp"
+
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
+using graftd::test::second_us;
 using graftd::viz::Journal;
 
 TEST_CASE("events are numbered from 0") {
@@ -120,7 +123,6 @@ using graftd::viz::search_back;
 namespace {
 
 constexpr std::size_t all = 1 << 30;
-constexpr std::int64_t second_us = 1'000'000;
 
 }  // namespace
 

@@ -16,7 +16,7 @@ using viz::IngestWorker;
 namespace {
 
 // Holds the worker up inside a body until it is let go.
-struct Gate {
+struct Barrier {
   std::promise<void> entered;
   std::promise<void> opened;
   std::atomic<bool> used = false;
@@ -43,7 +43,7 @@ std::string long_body() {
 }  // namespace
 
 TEST_CASE("a queue that is full takes nothing more until a body is done") {
-  Gate gate;
+  Barrier gate;
   std::promise<std::uint64_t> first;
   std::promise<std::uint64_t> second;
   // Declared last: its thread ends before what it uses.
@@ -66,7 +66,7 @@ TEST_CASE("a queue that is full takes nothing more until a body is done") {
 }
 
 TEST_CASE("the bytes that wait are bounded, but one large body is taken") {
-  Gate gate;
+  Barrier gate;
   std::promise<void> done;
   IngestWorker worker(
       {.bodies_max = 10, .bytes_max = 1000},
@@ -80,7 +80,7 @@ TEST_CASE("the bytes that wait are bounded, but one large body is taken") {
 }
 
 TEST_CASE("a short body does not wait for the end of a long one") {
-  Gate gate;
+  Barrier gate;
   std::promise<void> last;
   std::string order;
   viz::IngestQueueLimits limits;
@@ -110,7 +110,7 @@ TEST_CASE("a short body does not wait for the end of a long one") {
 }
 
 TEST_CASE("a sender that keeps an order is not overtaken") {
-  Gate gate;
+  Barrier gate;
   std::promise<void> last;
   std::string order;
   viz::IngestQueueLimits limits;

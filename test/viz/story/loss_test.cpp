@@ -40,7 +40,7 @@ Incident change(const Tale& tale) {
   return {};
 }
 
-std::string headline(const Tale& tale) { return to_text(change(tale).head); }
+std::string headline_of_change(const Tale& tale) { return to_text(change(tale).head); }
 
 }  // namespace
 
@@ -49,7 +49,7 @@ TEST_CASE("A silence counts by what was usual then, also when the node tells les
   elect_node1(tale);
   return_to_node1(tale, 10'600);
   tale.wait(14'000);
-  CHECK(headline(tale) == "node0 stood still for 0.60 s. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 stood still for 0.60 s. node1 took over after 0.40 s.");
 }
 
 TEST_CASE("Who went on telling everything was cut off, also when it tells less later") {
@@ -57,7 +57,7 @@ TEST_CASE("Who went on telling everything was cut off, also when it tells less l
   elect_node1(tale);
   return_to_node1(tale, 10'600);
   tale.wait(14'000);
-  CHECK(headline(tale).starts_with("node0 and the others did not hear each other."));
+  CHECK(headline_of_change(tale).starts_with("node0 and the others did not hear each other."));
 }
 
 TEST_CASE("Who answers others and tells nothing itself waits for its disk") {
@@ -67,7 +67,7 @@ TEST_CASE("Who answers others and tells nothing itself waits for its disk") {
   tale.ask(10'398, "node1", 3).lead(10'400, "node1", 3, {"node2"});
   // It is killed with all that it had to tell.
   tale.say(16'000, "node0", 3, Started{.had_data = true, .voters = {}});
-  CHECK(headline(tale) == "The disk of node0 became slow. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "The disk of node0 became slow. node1 took over after 0.40 s.");
   CHECK(to_text(change(tale).cause) ==
         "Likely its disk did not answer: it answered others, and told nothing.");
 }
@@ -116,7 +116,7 @@ TEST_CASE(
   }
   tale.loses(900, "node1", "node0").loses(900, "node2", "node0");
   tale.ask(950, "node2", 3).lead(951, "node2", 3, {"node1"});
-  CHECK(headline(tale) == "node0 stopped. node2 took over after 51 ms.");
+  CHECK(headline_of_change(tale) == "node0 stopped. node2 took over after 51 ms.");
 }
 
 TEST_CASE("A leader is missed when a majority misses it, and not one that was cut off itself") {
@@ -124,7 +124,7 @@ TEST_CASE("A leader is missed when a majority misses it, and not one that was cu
   tale.three_nodes().wait(9'000);
   tale.say(9'500, "node2", 2, Follows{});
   elect_node1(tale);
-  CHECK(headline(tale).ends_with("node1 took over after 0.40 s."));
+  CHECK(headline_of_change(tale).ends_with("node1 took over after 0.40 s."));
 }
 
 TEST_CASE("A leader that failed to hand over leads on until it is missed") {
@@ -133,7 +133,7 @@ TEST_CASE("A leader that failed to hand over leads on until it is missed") {
   tale.say(9'300, "node0", 2, Transfer{.to = "node2"});
   tale.say(9'500, "node0", 2, Transfer{.to = "node2", .phase = Transfer::Phase::failed});
   elect_node1(tale);
-  CHECK(headline(tale).ends_with("node1 took over after 0.40 s."));
+  CHECK(headline_of_change(tale).ends_with("node1 took over after 0.40 s."));
 }
 
 TEST_CASE("A leader is gone when somebody stands for election at its request") {
@@ -175,7 +175,7 @@ TEST_CASE("Of many faults the newest are remembered") {
   tale.say(10'000, "node0", 2, Transfer{.to = "node1"});
   tale.say(10'001, "node1", 3, becomes(Role::candidate, RoleTaken::Why::asked))
       .lead(10'005, "node1", 3, {"node0", "node2"});
-  CHECK(headline(tale) == "The disk of node0 is full. It handed over to node1.");
+  CHECK(headline_of_change(tale) == "The disk of node0 is full. It handed over to node1.");
 }
 
 namespace {
@@ -201,7 +201,7 @@ TEST_CASE("What a process still says after its farewell does not bring it back")
   tale.say(10'003, "node0", 2, Follows{"node0"});
   tale.loses(10'010, "node1", "node0").loses(10'010, "node2", "node0");
   elect_node1(tale);
-  CHECK(headline(tale) == "node0 was told to end. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 was told to end. node1 took over after 0.40 s.");
   CHECK(changes(tale) == 1);
 }
 
@@ -212,7 +212,7 @@ TEST_CASE("Who waits for a leader when it begins anew does not lead on") {
   tale.say(10'199, "node0", 2, Follows{});  // by the length of its timer, a moment too early
   tale.say(10'200, "node0", 2, Started{.had_data = true, .voters = {}});
   elect_node1(tale);
-  CHECK(headline(tale) == "node0 stopped. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 stopped. node1 took over after 0.40 s.");
   CHECK(changes(tale) == 1);
 }
 
@@ -221,7 +221,7 @@ TEST_CASE("A process whose connections broke later had stood still before") {
   elect_node1(tale);
   tale.loses(11'000, "node1", "node0", Connection::Loss::other);
   tale.say(12'000, "node0", 2, Started{.had_data = true, .voters = {}});
-  CHECK(headline(tale) == "node0 stood still. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 stood still. node1 took over after 0.40 s.");
 }
 
 TEST_CASE("A leader that gave up did so before it was started again") {
@@ -230,7 +230,7 @@ TEST_CASE("A leader that gave up did so before it was started again") {
   tale.say(10'500, "node1", 2, Started{.had_data = true, .voters = {}});
   tale.ask(10'898, "node1", 3).lead(10'900, "node1", 3, {"node2"});
   tale.say(12'000, "node0", 2, Started{.had_data = true, .voters = {}});
-  CHECK(headline(tale).starts_with("node0 and the others did not hear each other."));
+  CHECK(headline_of_change(tale).starts_with("node0 and the others did not hear each other."));
 }
 
 TEST_CASE("Who is elected although it was removed is removed once more") {
@@ -259,7 +259,7 @@ TEST_CASE("Who hears what is confirmed has found the leader that it had missed")
   tale.say(8'920, "node1", 2, HeardLeader{});
   tale.loses(10'000, "node1", "node0").loses(10'000, "node2", "node0");
   elect_node1(tale);
-  CHECK(headline(tale) == "node0 stopped. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 stopped. node1 took over after 0.40 s.");
 }
 
 TEST_CASE("A majority that stood still together is one incident, with its true time") {
