@@ -24,6 +24,7 @@ endif()
 include(cmake/libraries.cmake)
 include(cmake/settings.cmake)
 include(cmake/messages.cmake)
+include(cmake/joined.cmake)
 include(cmake/rooms.cmake)
 include(cmake/page.cmake)
 

@@ -2,11 +2,13 @@
 # in its folder, which links what it uses and nothing else: graftd_net_http, and graftd_net_words for
 # the files directly in net/.
 
-# Beast and CLI11 cost 5 to 15 s a translation unit: all presets but dev join the sources of these
-# rooms, and compile each of the others by itself. log.cpp is left out of that: spdlog costs as much,
-# and nobody else includes it.
-set(graftd_joined net/http net/grpc net/peers net/events viz/server cmd/cli cmd/node cmd/bench
-                  cmd/migrate cmd/client)
+# The sources of a room are compiled as one (joined.cmake), but for these. The simulator and the
+# planted bugs (test/mutants) put an object of their own in the place of one of a library; the sources
+# of cmd/chaos need little, and who tries a fault waits for one of them only.
+set(graftd_apart store cmd/chaos)
+if(NOT GRAFTD_SANITIZE)
+  list(APPEND graftd_apart core/kv core/raft core/replica store/log store/state net/places)
+endif()
 
 set(outside_store SQLite::SQLite3 Threads::Threads)
 set(outside_net graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
@@ -19,18 +21,13 @@ function(graftd_library name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
   string(REGEX REPLACE "/.*" "" top ${folder})
-  if(folder IN_LIST graftd_joined AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+  if(NOT folder IN_LIST graftd_apart)
+    # spdlog costs as much as a room, and nobody else includes it.
     set(alone ${sources})
-    list(FILTER alone INCLUDE REGEX "/log\\.cpp$")
-    list(FILTER sources EXCLUDE REGEX "/log\\.cpp$")
-    # By relative names, so that ccache knows it in another clone. GCC takes what is joined for
-    # headers, where a type without a name for others would be a mistake.
-    list(TRANSFORM sources REPLACE "${PROJECT_SOURCE_DIR}/(.*)" "#include \"\\1\"\n")
-    string(JOIN "" sources ${sources})
-    file(CONFIGURE OUTPUT joined/${name}.cpp CONTENT "${sources}" @ONLY)
-    set(sources ${PROJECT_BINARY_DIR}/joined/${name}.cpp ${alone})
-    set_source_files_properties(
-      ${sources} PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>")
+    list(FILTER alone INCLUDE REGEX "/cmd/.*/log\\.cpp$")
+    list(REMOVE_ITEM sources ${alone})
+    graftd_join(sources ${name})
+    list(APPEND sources ${alone})
   endif()
   if(sources)
     add_library(${name} STATIC ${sources})

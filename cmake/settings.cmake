@@ -24,14 +24,13 @@ target_compile_options(
             -Wextra-semi
             -Wno-missing-field-initializers # g++ 12 means designated initialisers with it
             $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict> # false alarms on text + text (GCC 105329)
+            $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow> # of another file, where they are joined
             -Werror)
 
 if(GRAFTD_SANITIZE STREQUAL "address")
   set(sanitizers -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
 elseif(GRAFTD_SANITIZE STREQUAL "fuzz")
   set(sanitizers -fsanitize=address,undefined,fuzzer-no-link -fno-sanitize-recover=all)
-  # Clang's: in joined sources a name may hide one of another file; g++ watches it.
-  target_compile_options(graftd_settings INTERFACE -Wno-shadow)
 elseif(GRAFTD_SANITIZE STREQUAL "thread")
   set(sanitizers -fsanitize=thread -fno-omit-frame-pointer)
   # Thread sanitizer does not understand fences; Asio has a switch for exactly this.

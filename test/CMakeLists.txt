@@ -1,13 +1,31 @@
+# Fifty programs are linked here; gold does it in a third of the time.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=gold GRAFTD_HAS_GOLD)
+set(linker -fuse-ld=bfd)
+if(GRAFTD_HAS_GOLD AND NOT GRAFTD_SANITIZE)
+  set(linker -fuse-ld=gold)
+  add_link_options(${linker})
+endif()
+
 add_library(graftd_test_main OBJECT main.cpp)
 target_link_libraries(graftd_test_main PRIVATE graftd_settings PUBLIC doctest::doctest)
+# No try block around each CHECK: an exception fails the whole test case, and it builds a quarter faster.
+target_compile_definitions(graftd_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 
 # graftd_add_test(NAME SOURCE... LIBRARIES LIBRARY...)
 function(graftd_add_test name)
   cmake_parse_arguments(arg "" "" "LIBRARIES" ${ARGN})
+  # A variable of one test may be named like a constant of another.
+  graftd_join(arg_UNPARSED_ARGUMENTS ${name} -Wno-shadow -Wshadow=local)
   add_executable(${name} ${arg_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE graftd_settings graftd_test_main ${arg_LIBRARIES})
   # What is tested is optimised in full; the tests themselves need not be, and build a third faster.
-  target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+  if(GRAFTD_SANITIZE)
+    target_compile_options(${name} PRIVATE -O0)
+    set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  else()
+    target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+  endif()
   # GCC 12 takes copies of short strings for too long, and parts of std::regex for uninitialised.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     target_compile_options(${name} PRIVATE -Wno-array-bounds -Wno-stringop-overflow -Wno-maybe-uninitialized)
@@ -107,7 +125,7 @@ if(NOT GRAFTD_SANITIZE)
     COMMAND
       ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/planted
       ${CMAKE_CXX_COMPILER} "$<JOIN:$<TARGET_OBJECTS:graftd_scenarios>,:>"
-      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lboost_json:-lsqlite3")
+      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lboost_json:-lsqlite3:-lz")
   # Whether the simulator catches what a story has caught is measured by hand.
   set_tests_properties(mutants PROPERTIES LABELS mutants TIMEOUT 1800 ENVIRONMENT
                                           MUTANT_SEEDS_BESIDE=0)

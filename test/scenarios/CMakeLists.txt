@@ -1,6 +1,8 @@
 # Stories in text: one rule of Raft each. `graftd_scenarios --rewrite test/scenarios` puts what
 # happens now into the files; commit that only when you can explain each line.
-add_executable(graftd_scenarios commands.cpp main.cpp script.cpp stage.cpp)
+set(sources commands.cpp main.cpp script.cpp stage.cpp)
+graftd_join(sources graftd_scenarios)
+add_executable(graftd_scenarios ${sources})
 target_link_libraries(graftd_scenarios PRIVATE graftd_settings graftd_sim_lib)
 set_target_properties(graftd_scenarios PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 add_test(NAME scenarios COMMAND graftd_scenarios ${CMAKE_CURRENT_SOURCE_DIR})

@@ -1,13 +1,16 @@
 # The simulator: the real replica and the real loop, on a simulated network, disk and clock.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp check/*.cpp lines/*.cpp)
 list(FILTER sources EXCLUDE REGEX "_test\\.cpp$|/main\\.cpp$|/chaos_sim\\.cpp$|/run_file\\.cpp$")
+graftd_join(sources graftd_sim_lib)
 add_library(graftd_sim_lib STATIC ${sources} ${PROJECT_SOURCE_DIR}/cmd/node/replica_loop.cpp)
 target_link_libraries(graftd_sim_lib PRIVATE graftd_settings PUBLIC graftd_core graftd_net_places graftd_viz_check)
 
 # `graftd chaos sim` and `graftd vizor lessons`, which the executable links.
 file(GLOB sources CONFIGURE_DEPENDS lessons/*.cpp)
 list(FILTER sources EXCLUDE REGEX "_test\\.cpp$")
-add_library(graftd_sim_command STATIC lines/chaos_sim.cpp lines/run_file.cpp ${sources})
+list(APPEND sources lines/chaos_sim.cpp lines/run_file.cpp)
+graftd_join(sources graftd_sim_command)
+add_library(graftd_sim_command STATIC ${sources})
 target_link_libraries(
   graftd_sim_command
   PRIVATE graftd_settings CLI11::CLI11
@@ -26,6 +29,7 @@ target_link_libraries(
 # Vizor's story of such runs, held against what was done.
 file(GLOB sources CONFIGURE_DEPENDS story/*.cpp)
 list(FILTER sources EXCLUDE REGEX "_test\\.cpp$|/main\\.cpp$")
+graftd_join(sources graftd_sim_story)
 add_library(graftd_sim_story STATIC ${sources})
 target_link_libraries(
   graftd_sim_story
