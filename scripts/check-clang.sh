@@ -1,7 +1,14 @@
 #!/usr/bin/env bash
 # Clang must accept our code without a warning too: its syntax check over every file of a build.
-# Usage: scripts/check-clang.sh [BUILD_DIRECTORY]
+# Usage: scripts/check-clang.sh [--rest] [BUILD_DIRECTORY]
+#   --rest   without the libraries and programs that clang has just built for the sanitizers
+# With build/dev, where no sources are joined, it also tells whether each includes what it uses.
 set -u
+built=()
+if [ "${1:-}" = --rest ]; then
+  built=(asan tsan fuzz)
+  shift
+fi
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
 commands=$(cd "$repository" && realpath "${1:-build/release}")/compile_commands.json
 [ -f "$commands" ] || {
@@ -9,21 +16,20 @@ commands=$(cd "$repository" && realpath "${1:-build/release}")/compile_commands.
   exit 2
 }
 
-# One line a file: directory, tab, command. What GCC has precompiled is left out: each file has to
-# include what it uses.
+# One line a file: directory, tab, command. What GCC has precompiled is left out.
 # In joined sources a name may hide one of another file; g++ watches -Wshadow. Some of its warnings
 # clang does not know.
 list_commands() {
-  python3 - "$commands" <<'PYTHON'
-import json, re, shlex, sys
+  python3 - "$commands" "${built[@]/#/$repository/build/}" <<'PYTHON'
+import glob, json, re, shlex, sys
 for one in json.load(open(sys.argv[1])):
     words = shlex.split(one["command"])
-    while not words[0].startswith("-") and not re.search(r"(g|c|clang)\+\+[-0-9.]*$", words[0]):
-        words.pop(0)
     words[0] = "clang++"
-    if "-o" in words:
-        at = words.index("-o")
-        del words[at : at + 2]
+    at = words.index("-o")
+    target = words[at + 1].split(".dir/")[0]
+    del words[at : at + 2]
+    if any(glob.glob(f"{build}/{target}.dir/**/*.o", recursive=True) for build in sys.argv[2:]):
+        continue
     for at in reversed([i for i, word in enumerate(words) if word.endswith("/cmake_pch.hxx")]):
         del words[at - 1 : at + 1]
     left_out = r"-M|.*\.o\.d$|.*\.o$|-Winvalid-pch$"

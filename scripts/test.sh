@@ -57,7 +57,7 @@ await_aside() {
 
 finish() {
   local one
-  printf '\n'
+  note 'the end'
   for one in "${skipped[@]}"; do echo "SKIPPED, see above why: $one"; done
   for one in "${failures[@]}"; do echo "failed: $one"; done
   printf '%s' "$last_words"
@@ -115,13 +115,16 @@ scripts/install-deps.sh "$($quick && echo --test || echo --all)" || {
 }
 suite build build
 [ "$failed" -eq 0 ] || finish
+# Real processes mostly wait; the version before is built in what time they leave, and in no other.
+$quick || aside chrt --idle 0 scripts/before.sh true
 note ctest
 run_ctest
-[ ! -x viz/page/test/run.sh ] || suite 'the page' viz/page/test/run.sh
+$quick || suite 'the version before' await_aside
 $quick || suite 'an upgrade and back' scripts/before.sh python3 test/e2e/run.py upgrade
-$quick || suite clang scripts/check-clang.sh build/release
+[ ! -x viz/page/test/run.sh ] || suite 'the page' viz/page/test/run.sh
 $quick || suite 'mutated input' scripts/fuzz.sh
 $quick || suite sanitizers scripts/sanitize.sh --short
+$quick || suite clang scripts/check-clang.sh --rest
 # The emulated machine has one core; the engine mostly waits for the other.
 $quick || aside test/vm/run.sh
 $quick || suite 'a real container engine' test/engine/run.py
