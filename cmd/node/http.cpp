@@ -81,8 +81,8 @@ Encryption encryption_of(const NodeOptions& options) {
 
 HttpServerOptions audited(HttpServerOptions http, Warden& warden) {
   if (warden.encryption() != Encryption::none) {
-    http.on_refused_handshake = [&warden](const std::string& remote, const std::string& why) {
-      warden.audit({.from = remote, .what = "a connection", .why = why},
+    http.on_turned_away = [&warden](const TurnedAway& it) {
+      warden.audit({.from = it.remote, .what = it.what, .why = it.why},
                    instant_of(std::chrono::steady_clock::now()));
     };
   }

@@ -106,6 +106,16 @@ std::optional<HttpResponse> refuse_foreign(const HttpRequest& request,
   return std::nullopt;
 }
 
+std::optional<std::string> why_foreign(const HttpResponse& refusal) {
+  if (refusal.status == 403) {
+    return "it is of a page of another site";
+  }
+  if (refusal.status == 421) {
+    return "it calls this server by a name that -host does not give it";
+  }
+  return std::nullopt;
+}
+
 bool is_local_host(std::string_view host, const std::vector<std::string>& hosts) {
   const std::string_view name = without_port(host);
   return equal_ignoring_case(name, "localhost") || name == "[::1]" ||

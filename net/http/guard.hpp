@@ -32,6 +32,8 @@ bool tells_of_page(std::string_view header);
 // Nothing when the request may be answered; else 403 for another site's page, and 421 for a name
 // that is not the server's own. The request has a path, and at most one Host, which is valid.
 std::optional<HttpResponse> refuse_foreign(const HttpRequest& request, const GuardOptions& options);
+// Of such a refusal, without a word that the request brought. Nothing for any other of a head.
+std::optional<std::string> why_foreign(const HttpResponse& refusal);
 
 // Whether `host`, with or without a port, is this machine whatever a network says: an address of
 // its own, "localhost", or one of `hosts`.

@@ -35,6 +35,12 @@ struct WebSocketOptions {
   Duration idle_timeout = std::chrono::seconds(30);
 };
 
+struct TurnedAway {
+  std::string remote;
+  std::string what;  // "a connection", "a request"
+  std::string why;   // a part of a sentence, in which "it" is the other end
+};
+
 struct HttpServerOptions {
   // Request line and headers with the blank line: 431 beyond. Bounds the read buffer as well.
   std::size_t header_bytes_max = 8 << 10;
@@ -101,8 +107,10 @@ struct HttpServerOptions {
 
   // Null: no TLS. The handshake is within header_timeout.
   std::shared_ptr<Certificates> certificates;
-  // Also of who speaks no TLS, not of who only hangs up; from any thread that serves. May be empty.
-  std::function<void(const std::string& remote, const std::string& why)> on_refused_handshake;
+
+  // For an audit: of those that the guard or TLS has refused, of whom no handler learns. Not of who
+  // only hangs up. From any thread that serves; may be empty.
+  std::function<void(const TurnedAway&)> on_turned_away;
 };
 
 // What counts towards the limits. Servers on one port have it in common; each of them may go over

@@ -85,9 +85,7 @@ void HttpSession::on_handshake(const Handshake& handshake) {
     certified_ = handshake.certified;
     return read();
   }
-  if (options.on_refused_handshake) {
-    options.on_refused_handshake(remote_, handshake.why);
-  }
+  tell_turned_away("a connection", handshake.why);
   if (!is_plain) {
     return linger();
   }
@@ -95,6 +93,12 @@ void HttpSession::on_handshake(const Handshake& handshake) {
                     "tls_required",
                     "this port speaks TLS only: give graftd -certs DIR, a folder of `graftd cert "
                     "new`, and other programs https:// and the ca.crt in it"));
+}
+
+void HttpSession::tell_turned_away(std::string what, std::string why) const {
+  if (const auto& tell = state_->options.on_turned_away) {
+    tell({remote_, std::move(what), std::move(why)});
+  }
 }
 
 // Answers all requests that are here and can be answered at once, then reads on.
@@ -152,6 +156,9 @@ bool HttpSession::take_head() {
   head_end_.reset();
   blank_line_skipped_ = false;
   if (HttpResponse* refusal = std::get_if<HttpResponse>(&head)) {
+    if (const std::optional<std::string> why = why_foreign(*refusal)) {
+      tell_turned_away("a request", *why);
+    }
     refuse(std::move(*refusal));
     return false;
   }

@@ -120,6 +120,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   bool is_busy() const;
   bool goes_first() const;
   void refuse_busy();
+  void tell_turned_away(std::string what, std::string why) const;
   void await_body();
   bool grow_body();
   void take_buffered_body();

@@ -168,6 +168,10 @@ void Gate::tell_allowed(const HttpRequest& request, std::string_view what) {
   tell(true, what, identify(request), request.remote);
 }
 
+void Gate::tell_refused(const std::string& remote, std::string_view what) {
+  tell(false, what, {}, remote);
+}
+
 void Gate::tell(bool allowed,
                 std::string_view what,
                 const Visitor& who,

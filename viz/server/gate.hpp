@@ -50,6 +50,8 @@ class Gate {
   std::string log_out(const HttpRequest& request);
 
   void tell_allowed(const HttpRequest& request, std::string_view what);
+  // Of a stranger who did not come as far as refuse().
+  void tell_refused(const std::string& remote, std::string_view what);
 
   std::uint64_t refusals() const { return refusals_; }
 

@@ -75,6 +75,11 @@ void VizorServer::State::begin() {
     const auto self = weak.lock();
     return self ? self->admit(head) : busy_error("vizor ends");
   };
+  http.on_turned_away = [weak](const TurnedAway& it) {
+    if (const auto self = weak.lock(); self && self->gate) {
+      self->gate->tell_refused(it.remote, it.what + ": " + it.why);
+    }
+  };
   server = std::make_unique<HttpServer>(
       loop, std::move(http), [weak](HttpRequest request, HttpRespond respond) {
         if (const auto self = weak.lock()) {

@@ -115,11 +115,11 @@ class Table(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout.decode().strip()
 
-    def ask(self, caller, method, path, body, reads=False):
+    def ask(self, caller, method, path, body, reads=False, headers=None):
         connection = http_connection(self.node.http_port, 30, context_of(caller.folder))
         try:
-            connection.request(method, path, body,
-                               {"Authorization": "Bearer " + caller.token} if caller.token else {})
+            credentials = {"Authorization": "Bearer " + caller.token} if caller.token else {}
+            connection.request(method, path, body, credentials | (headers or {}))
             answer = connection.getresponse()
             return answer.status, answer.readline() if reads else None
         except (OSError, http.client.HTTPException):
@@ -157,6 +157,20 @@ class Table(unittest.TestCase):
         for name, caller in self.callers.items():
             wanted = (200 if caller.token else 400) if "user" in caller.has else caller.refusal[0]
             self.assertEqual(status(caller, "DELETE /v1/login"), wanted, name)
+
+    def test_credentials_get_a_foreign_page_nowhere(self):
+        """A browser shows its certificate whichever page asks."""
+        rows = [("POST", path) for path, _, _ in self.methods().values() if path] + [("GET", "/chaos")]
+        for path, methods in self.node.ask("GET", "/openapi.json").json()["paths"].items():
+            path = path.format(key="app/e/1", lease=1, id="none", name="none")
+            rows += [(method.upper(), path) for method in methods]
+        rebound = {"Host": "evil.example", "Origin": "https://evil.example"}
+        before = self.node.status()["commit"]
+        for name in ("no credentials", "idle by name", "writer by token", "admin by name"):
+            for headers, status in (({"Origin": "https://evil.example"}, 403), (rebound, 421)):
+                told = {row: self.ask(self.callers[name], *row, "", headers=headers)[0] for row in rows}
+                self.assertEqual(told, dict.fromkeys(rows, status), name)
+        self.assertEqual(self.node.status()["commit"], before)
 
     def methods(self):
         """By their names: the path of JSON, what is needed, what is asked."""

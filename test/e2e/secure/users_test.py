@@ -92,6 +92,7 @@ class Users(unittest.TestCase):
                          r'refused till from .*: till may not write "bank"',
                          r"refused a stranger from .*: POST /v1/login: the name or the password",
                          r"refused a stranger from .*: a connection",
+                         r"refused a stranger from .*: a request: it is of a page of another site",
                          r"allowed admin .*: removed token " + token.split(".")[0]):
                 self.assertRegex(node.errors(), line)
             events = map(json.loads, pathlib.Path(node.log_path("out")).read_text().splitlines())

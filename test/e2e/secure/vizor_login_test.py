@@ -51,6 +51,13 @@ class VizorLogin(unittest.TestCase):
             self.assertEqual(ask(vizor, look, "/api/command", wish).status, 403)
             self.assertEqual(ask(vizor, command, "/api/command", wish).json()["exit"], 0)
 
+            for path in ("/api/command", "/api/events", "/ws", "/log"):
+                for secret in (send, command, look):
+                    headers = {"Authorization": f"Bearer {secret}", "Origin": "https://evil.example"}
+                    self.assertEqual(request(vizor.port, "POST" if path in ("/api/command", "/log") else "GET",
+                                             path, headers=headers, tls=vizor.tls).status, 403)
+            self.assertEqual(request(vizor.port, "GET", "/").status, 400)
+
             with vizor.tls.wrap_socket(socket.create_connection(("127.0.0.1", vizor.port), 5),
                                        server_hostname="127.0.0.1") as page:
                 page.sendall(f"GET /ws HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {look}\r\n"
@@ -70,6 +77,8 @@ class VizorLogin(unittest.TestCase):
             self.assertIn("nobody can log in until you type: graftd vizor token", told)
             self.assertRegex(told, r"audit: looker from 127.0.0.1:\d+ was refused /api/command")
             self.assertRegex(told, r"audit: commander from 127.0.0.1:\d+ was allowed client put")
+            self.assertEqual(told.count("was refused a request: it is of a page of another site"), 12)
+            self.assertIn("was refused a connection: it speaks no TLS", told)
             self.assertNotRegex(told, f"{send}|{command}|{look}")
 
     def test_a_token_in_a_url_is_sent_and_never_told(self):
