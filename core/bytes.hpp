@@ -84,7 +84,12 @@ class ByteWriter {
 // false and every further read gives zeros: check once, at the end.
 class ByteReader {
  public:
-  explicit ByteReader(std::string_view bytes) : rest_(bytes) {}
+  // Of all lists together. An empty item takes a byte or two here and up to 200 in memory, so the
+  // size of a frame is no bound. The longest list that a member sends has a quarter of it.
+  static constexpr std::uint64_t items_max = 1 << 20;
+
+  explicit ByteReader(std::string_view bytes, std::uint64_t items = items_max)
+      : rest_(bytes), items_left_(items) {}
 
   bool ok() const { return ok_; }
 
@@ -154,12 +159,13 @@ class ByteReader {
   }
 
   // The length of a list whose items take at least `item_bytes_min` bytes each: a length that the
-  // rest cannot hold is an error, so that nobody allocates for it.
+  // rest cannot hold, or beyond `items_max`, is an error, so that nobody allocates for it.
   std::uint64_t count(std::size_t item_bytes_min) {
     const std::uint64_t items = number();
-    if (items > rest_.size() / item_bytes_min) {
+    if (items > rest_.size() / item_bytes_min || items > items_left_) {
       return fail();
     }
+    items_left_ -= items;
     return items;
   }
 
@@ -172,6 +178,7 @@ class ByteReader {
 
  private:
   std::string_view rest_;
+  std::uint64_t items_left_;
   bool ok_ = true;
 };
 

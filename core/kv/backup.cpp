@@ -158,7 +158,7 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::next_pa
 
 std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::decode(
     std::string_view payload) {
-  ByteReader in(payload);
+  ByteReader in(payload, payload.size());  // the head has all leases, however many
   const auto kind = static_cast<PieceKind>(in.byte());
   BackupPart part;
   if (kind == PieceKind::head && !has_head_) {

@@ -1,5 +1,6 @@
 #include "core/raft/message.hpp"
 
+#include "core/bytes.hpp"
 #include "core/kv/command.hpp"
 #include "core/random.hpp"
 
@@ -136,6 +137,20 @@ TEST_CASE("damaged bytes are refused or are another message, never a crash or a 
       }
     }
   }
+}
+
+TEST_CASE(
+    "millions of empty items are no message and no command, though their bytes are all there") {
+  const auto is_read = [](std::size_t records, std::size_t cells) {
+    InstallRequest request{};
+    request.records.resize(records);
+    request.cells.resize(cells);
+    return decode_message(encoded(with(std::move(request))), {"n0"}, {"n1"}).has_value();
+  };
+  constexpr std::size_t half = ByteReader::items_max / 2;
+  CHECK(is_read(half, half));
+  CHECK_FALSE(is_read(half, half + 1));
+  CHECK_FALSE(decode_command(encode_command(Put{std::vector<KeyValue>(2 * half + 1, {"k", ""})})));
 }
 
 namespace {
