@@ -61,6 +61,7 @@ void NodeProcess::State::report_statistics() {
   removal_watch->look(status, replica->configuration_is_committed());
   look_for_better_cluster();
   begin_anew_if_overruled(status);
+  correct_own_address(status);
   warn_if_open(status);
   service.look(status);
   news->look(look_of(status, told, now), now);

@@ -94,6 +94,38 @@ void NodeProcess::State::begin_anew_if_overruled(const StatusReport& status) {
   });
 }
 
+// A member that comes back under another address says so itself.
+void NodeProcess::State::announce_own_address() {
+  const Member* self = replica->configuration().find(identity.node);
+  const std::string raft = to_string(options.raft_advertised);
+  const std::string http_address = to_string(options.http_advertised);
+  if (self == nullptr || (self->raft_address == raft && self->http_address == http_address)) {
+    return;
+  }
+  announced_at = replica->configuration_index();
+  if (!self->raft_address.empty()) {  // a backup is restored without one
+    log_info("telling the cluster that " + identity.node.text + " has moved from " +
+             self->raft_address + " to " + raft);
+  }
+  ask(JoinRequest{identity.node, raft, http_address, identity.directory},
+      moment_now().mono + std::chrono::minutes(1),
+      {},
+      [](const Answer& answer) {
+        if (const auto* refused = std::get_if<Refused>(&answer.outcome)) {
+          log_warning("the cluster did not take the new address: " + refused->message);
+        }
+      });
+}
+
+// An old copy of a directory learns only from the log that the cluster has it somewhere else.
+void NodeProcess::State::correct_own_address(const StatusReport& status) {
+  const Member* self = replica->configuration().find(identity.node);
+  if (status.caught_up && !ending && self != nullptr && self->directory == identity.directory &&
+      announced_at != replica->configuration_index()) {
+    announce_own_address();
+  }
+}
+
 void NodeProcess::State::on_signal() {
   signals.async_wait([](error_code error, int) {
     if (!error) {

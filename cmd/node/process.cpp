@@ -359,28 +359,6 @@ void NodeProcess::State::join_in_background(bool must_join) {
   });
 }
 
-// A member that comes back under another address says so itself.
-void NodeProcess::State::announce_own_address() {
-  const Member* self = replica->configuration().find(identity.node);
-  const std::string raft = to_string(options.raft_advertised);
-  const std::string http_address = to_string(options.http_advertised);
-  if (self == nullptr || (self->raft_address == raft && self->http_address == http_address)) {
-    return;
-  }
-  if (!self->raft_address.empty()) {  // a backup is restored without one
-    log_info("telling the cluster that " + identity.node.text + " has moved from " +
-             self->raft_address + " to " + raft);
-  }
-  ask(JoinRequest{identity.node, raft, http_address, identity.directory},
-      moment_now().mono + std::chrono::minutes(1),
-      {},
-      [](const Answer& answer) {
-        if (const auto* refused = std::get_if<Refused>(&answer.outcome)) {
-          log_warning("the cluster did not take the new address: " + refused->message);
-        }
-      });
-}
-
 NodeProcess::NodeProcess(const NodeOptions& options) : state_(std::make_unique<State>(options)) {}
 
 NodeProcess::~NodeProcess() = default;

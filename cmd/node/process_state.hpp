@@ -65,7 +65,8 @@ struct NodeProcess::State {
   News::Look look_of(const StatusReport& status, const EventStreamStats& told, Instant now) const;
   HttpResponse metrics() const;
   void join_in_background(bool must_join);
-  void announce_own_address();
+  void announce_own_address();  // this and the next four: phases.cpp
+  void correct_own_address(const StatusReport& status);
   void on_signal();
   void hand_over_and_end();
   void end(int code);
@@ -115,6 +116,7 @@ struct NodeProcess::State {
   GrowingHeap heap;
   std::thread joiner;
   std::atomic<bool> stop_joining = false;
+  Index announced_at;  // the configuration that was last told of this node's address
   bool never_joined = false;
   bool ending = false;
   int exit_code = 0;

@@ -224,4 +224,30 @@ std::optional<Refusal> refusal_of(const Greeting& greeting, const Identity& own)
   return std::nullopt;
 }
 
+std::optional<Refusal> refusal_beside(const Greeting& linked,
+                                      const Greeting& newcomer,
+                                      std::optional<Incarnation> remembered) {
+  const bool is_earlier = newcomer.incarnation < linked.incarnation;
+  const Greeting& earlier = is_earlier ? newcomer : linked;
+  const Greeting& later = is_earlier ? linked : newcomer;
+  const bool have_parted =
+      !earlier.starts.empty() && !later.starts.empty() && !knows(later.starts, earlier.incarnation);
+  if (have_parted) {
+    if (remembered && knows(newcomer.starts, *remembered) && !knows(linked.starts, *remembered)) {
+      return std::nullopt;
+    }
+    return Refusal{newcomer.node.text +
+                   " runs elsewhere with another copy of this data directory, and keeps its place; "
+                   "stop this one, and delete its directory"};
+  }
+  if (is_earlier) {
+    return Refusal{
+        newcomer.node.text +
+            " has been started again since, with this data directory or a copy of it; this is an "
+            "older process",
+        Verdict::superseded};
+  }
+  return std::nullopt;
+}
+
 }  // namespace graftd

@@ -108,4 +108,11 @@ std::string replaced_sentence(const NodeId& node);
 // that lags knows an old one.
 std::optional<Refusal> refusal_of(const Greeting& greeting, const Identity& own);
 
+// The same when a process with the same directory is `linked` already. The later start stays, if it
+// knows the earlier. If not, one of them is an old copy: the newcomer, unless it alone knows the
+// start that is `remembered` here. It is not told to end: the link may be that of a dead machine.
+std::optional<Refusal> refusal_beside(const Greeting& linked,
+                                      const Greeting& newcomer,
+                                      std::optional<Incarnation> remembered);
+
 }  // namespace graftd

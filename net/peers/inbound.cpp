@@ -278,13 +278,8 @@ std::optional<Refusal> PeerAcceptor::judge(const Greeting& greeting) const {
     return refusal;
   }
   const InboundLink* old = find(greeting.node);
-  if (old != nullptr && greeting.directory == old->greeting().directory &&
-      greeting.incarnation < old->greeting().incarnation) {
-    return Refusal{
-        greeting.node.text +
-            " has been started again since, with this data directory or a copy of it; this is an "
-            "older process",
-        Verdict::superseded};
+  if (old != nullptr && greeting.directory == old->greeting().directory) {
+    return refusal_beside(old->greeting(), greeting, handlers_.last_start_of(greeting));
   }
   const Member* member = configuration_.find(greeting.node);
   if (old != nullptr && member != nullptr && is_replaced(greeting.directory, *member) &&

@@ -81,6 +81,8 @@ struct AcceptorHandlers {
   std::function<void(Message, DirectoryId from)> on_message;
   // Who was let in, before anything else of it. The answer that tells it who we are.
   std::function<GreetingAnswer(const Greeting&)> on_greeting;
+  // Of that name and directory, as it is remembered here.
+  std::function<std::optional<Incarnation>(const Greeting&)> last_start_of;
   // Another cluster takes this server for one of its own.
   std::function<void(const Greeting&)> on_foreign_call;
   std::function<void(const AddressBook&)> on_news;

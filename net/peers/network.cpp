@@ -51,6 +51,8 @@ PeerNetwork::State::State(boost::asio::io_context& loop_used,
           .on_message = [this](Message message,
                                DirectoryId from) { receive(std::move(message), from); },
           .on_greeting = [this](const Greeting& greeting) { return answer_to(greeting); },
+          .last_start_of =
+              [this](const Greeting& it) { return last_start_of(it.node, it.directory); },
           .on_foreign_call = [this](const Greeting& greeting) { foreign_call(greeting); },
           .on_news = [this](const AddressBook& news) { learn(news); },
           .on_drop = callbacks.on_drop,

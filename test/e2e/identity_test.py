@@ -190,6 +190,36 @@ class Names(unittest.TestCase):
             self.assertIn("this is an older process", node.errors())
             self.assertEqual(leader.put("a", "1").status, 200)
 
+    def test_M21_the_machine_that_a_member_has_left_comes_back(self):
+        with Cluster(3) as cluster:
+            leader = cluster.start().wait_leader()
+            left, other = [node for node in cluster.nodes if node is not leader]
+
+            def is_known_at(node):
+                return any(one["http_address"] == http_addresses([node]) and one["role"] == "voter"
+                           for one in cluster.members())
+
+            moved = self.clone(left)
+            left.kill()
+            moved.start()
+            wait_until("the new address", lambda: is_known_at(moved))
+            cluster.wait_caught_up()
+            other.kill()
+            left.start()
+            wait_until("refused", lambda: "runs elsewhere with another copy" in left.errors())
+            self.assertEqual(leader.put("a", "1").status, 200)  # with the vote of `moved`
+            self.assertEqual(moved.get("a").status, 200)
+            self.assertNotIn("has forgotten", leader.errors())
+
+            # Now it is all that is left of that member, and knows nothing of the move.
+            left.kill()
+            other.start()
+            wait_until("caught up", lambda: other.status() and other.get("a", "local").status == 200)
+            moved.kill()
+            left.start()
+            wait_until("the old address", lambda: is_known_at(left))
+            self.assertEqual(left.get("a").status, 200)
+
 
 class Founders(unittest.TestCase):
     def test_a_founder_that_lost_its_disk_goes_back(self):

@@ -26,6 +26,33 @@ std::string answer_to(const Identity& from, const NodeId& to) {
 
 }  // namespace
 
+TEST_CASE("M21: of two processes with one directory an old copy never pushes the other out") {
+  using Starts = std::vector<Incarnation>;
+  const auto verdict = [](const Starts& linked, const Starts& newcomer, Incarnation remembered) {
+    const auto greeting_with = [](const Starts& starts) {
+      Identity own = node1;
+      own.incarnation = starts.front();
+      own.starts = starts;
+      return greeting_from(own, {"node0"});
+    };
+    const auto refusal = refusal_beside(greeting_with(linked), greeting_with(newcomer), remembered);
+    return refusal ? refusal->verdict : Verdict::accepted;
+  };
+  const Starts moved = {{2}, {1}};
+  const Starts left_behind = {{3}, {1}};
+  const Starts restarted = {{4}, {2}, {1}};
+  CHECK(verdict(moved, moved, {2}) == Verdict::accepted);
+  CHECK(verdict(moved, restarted, {2}) == Verdict::accepted);
+  CHECK(verdict(restarted, moved, {4}) == Verdict::superseded);
+  CHECK(verdict(moved, left_behind, {2}) == Verdict::refused);
+  CHECK(verdict(moved, left_behind, {1}) == Verdict::refused);
+  // The copy came first, or in the gap of a restart.
+  CHECK(verdict(left_behind, moved, {2}) == Verdict::accepted);
+  CHECK(verdict(left_behind, restarted, {2}) == Verdict::accepted);
+  // It has been taken back as a learner since.
+  CHECK(verdict(left_behind, restarted, {3}) == Verdict::refused);
+}
+
 TEST_CASE("a greeting survives its encoding") {
   Greeting greeting = greeting_from(node1, {"node0"});
   greeting.starts = {{7}, {3}};
