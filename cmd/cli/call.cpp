@@ -94,13 +94,19 @@ Verdict judge(const HttpResult& result) {
 // What each endpoint said last, with its name.
 class Sayings {
  public:
-  explicit Sayings(const std::vector<HostPort>& endpoints) {
+  explicit Sayings(const std::vector<HostPort>& endpoints) : was_asked_(endpoints.size()) {
     for (const HostPort& endpoint : endpoints) {
       said_.push_back(to_string(endpoint) + ": not asked, for the time was up");
     }
   }
 
-  void note(std::size_t endpoint, std::string saying) { said_[endpoint] = std::move(saying); }
+  // An attempt that the caller's own deadline has cut short tells less than any before it.
+  void note(std::size_t endpoint, std::string saying, bool is_cut_short) {
+    if (!is_cut_short || !was_asked_[endpoint]) {
+      said_[endpoint] = std::move(saying);
+    }
+    was_asked_[endpoint] = true;
+  }
 
   std::string text() const {
     std::string text;
@@ -112,6 +118,7 @@ class Sayings {
 
  private:
   std::vector<std::string> said_;
+  std::vector<bool> was_asked_;
 };
 
 }  // namespace
@@ -190,7 +197,7 @@ CallAnswer Caller::ask(const std::string& method,
       HttpResult result = call(endpoint, request, share);
       const Verdict verdict = judge(result);
       const std::string saying = saying_of(endpoint, result);
-      sayings.note(i, saying);
+      sayings.note(i, saying, result.has_error() && world_.now() >= deadline);
       is_hopeless = is_hopeless && result.has_error() && result.error().lasts;
       if (verdict == Verdict::answered) {
         // A refusal speaks of the last attempt only; that a condition did not hold, of the first.

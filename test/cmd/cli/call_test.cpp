@@ -149,6 +149,13 @@ TEST_CASE("when nobody answers, each is named with what it said") {
         "\n  c:3: not asked, for the time was up");
 }
 
+TEST_CASE("what a slow proxy has said is told, also when the time is up while it is asked again") {
+  Script script{.steps = {{stranger(502)}, {stranger(502)}, {stranger(502)}, {failure(true), 3s}}};
+  const std::string message = std::get<NoAnswer>(ask(script, Effect::read)).message;
+  CHECK(message.starts_with(
+      "\n  a:1: no graftd node, or a proxy that reaches none; it says HTTP 502"));
+}
+
 TEST_CASE("only a node's answer counts, whatever else answers") {
   for (const unsigned code : {200U, 204U, 301U, 401U, 404U, 429U, 500U, 502U, 503U}) {
     CAPTURE(code);
