@@ -12,7 +12,7 @@
 # and the first of them; stories are left out, and nothing is judged.
 # Where a mutant names checks of vizor (`vizor CHECK...`), its checker, which sees the event lines
 # only, has to find the bug alone, too, and by one of these. MUTANT_STREAM_SEEDS=N lets it try N
-# seeds for every mutant.
+# seeds for every mutant. `seed N` is tried before all others: it has shown the bug before.
 set -u
 # KiB. A planted bug may take memory without end; it fails then, and not the machine.
 ulimit -v $((6 * 1024 * 1024))
@@ -104,10 +104,10 @@ END
 # "NOT ..." before it if it is none of those expected. A seed at which the server stops itself
 # shows vizor nothing, so each is a process of its own.
 try_stream() {
-  local own=$1 expected=$2 seeds=$seeds_stream seed found=-
-  shift 2
+  local own=$1 expected=$2 first=$3 seeds=$seeds_stream seed found=-
+  shift 3
   [ -z "$expected" ] || [ "$seeds" -gt 0 ] || seeds=$seeds_vizor_max
-  for ((seed = 1; seed <= seeds; seed++)); do
+  for seed in $first $(seq "$seeds"); do
     timeout 60 "$own/sim" --seed "$seed" "$@" --stream-only >"$own/stream.log" 2>&1 && continue
     found=$(sed -n 's/^FAILED seed \([0-9]*\): stream: \([a-z-]*\):.*/\1 \2/p' "$own/stream.log" |
       head -1)
@@ -207,7 +207,7 @@ try() {
   fi
   [ "$seeds" -eq 0 ] || by_seed=$(try_seeds "$own" "$seeds" "${how[@]}")
   printf '%s|%s|%s|%s\n' "$name" "$by_story" "$by_seed" \
-    "$(try_stream "$own" "$vizor" "${how[@]}")"
+    "$(try_stream "$own" "$vizor" "$(sed -n 's/^seed //p' "$mutant")" "${how[@]}")"
 }
 
 results=$work_dir/results
