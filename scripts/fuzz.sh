@@ -3,17 +3,20 @@
 # (http), those of etcd's clients (etcd), peer streams (frames), stored rows (rows), what vizor is sent
 # (events). An input that crashes is kept as build/fuzz/found/NAME-*; put it into the archive when it is
 # mended.
-# Usage: scripts/fuzz.sh [--seconds N] [NAME...]
-#   --seconds N   for each (default 8), two at a time
+# Usage: scripts/fuzz.sh [--seconds N] [--only-build] [NAME...]
+#   --seconds N    for each (default 8), two at a time
+#   --only-build   and run nothing
 set -u
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
 cd "$repository" || exit 1
 seconds=8
+only_build=false
 names=()
 while [ $# -gt 0 ]; do
   case "$1" in
     --seconds) seconds=${2:?'fuzz: --seconds needs a number'} && shift ;;
-    -*) echo "fuzz: there is no option $1; there is --seconds" >&2 && exit 2 ;;
+    --only-build) only_build=true ;;
+    -*) echo "fuzz: there is no option $1; there are --seconds and --only-build" >&2 && exit 2 ;;
     *) names+=("$1") ;;
   esac
   shift
@@ -27,6 +30,7 @@ done
 cmake --preset fuzz >/dev/null || exit 1
 cmake --build --preset fuzz --target "${names[@]/#/fuzz_}" 2>&1 | tail -n 20
 [ "${PIPESTATUS[0]}" -eq 0 ] || exit 1
+! $only_build || exit 0
 mkdir -p build/fuzz/found
 
 # What is new goes into build/, never into the tree. The log's last lines tell why one failed.

@@ -2,8 +2,9 @@
 # Builds with sanitizers and runs the suites that fit them: address and undefined behaviour for the
 # unit tests, the stories and the simulator, on the model of a disk and on the real store; thread
 # for what has threads, and for real nodes.
-# Usage: scripts/sanitize.sh [--short] [address|thread]...     (both if none is named)
-#   --short   what scripts/test.sh has time for: address without what has sockets, thread for net
+# Usage: scripts/sanitize.sh [--short] [--only-build] [address|thread]...     (both if none is named)
+#   --short        what scripts/test.sh has time for: address without what has sockets, thread for net
+#   --only-build   and run nothing
 # Ends with "N passed, N failed"; exit code 1 if one failed. What a suite printed is in
 # build/asan/NAME.log or build/tsan/NAME.log.
 set -u
@@ -11,10 +12,15 @@ repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
 cd "$repository" || exit 1
 
 short=false
-if [ "${1:-}" = --short ]; then
-  short=true
+only_build=false
+while [[ ${1:-} = --* ]]; do
+  case $1 in
+    --short) short=true ;;
+    --only-build) only_build=true ;;
+    *) echo "sanitize: there is no option $1; there are --short and --only-build" >&2 && exit 2 ;;
+  esac
   shift
-fi
+done
 kinds=("$@")
 [ ${#kinds[@]} -gt 0 ] || kinds=(address thread)
 for kind in "${kinds[@]}"; do
@@ -63,6 +69,7 @@ address() {
   export ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1
   export UBSAN_OPTIONS=print_stacktrace=1
   build asan "${units[@]}" "${targets[@]}"
+  ! $only_build || return 0
   # Thousands of forks of a watched process take an hour; what they try, the seeds below try too.
   for name in "${units[@]}"; do
     suite $at "$name" "$at/test/$name" \
@@ -82,6 +89,7 @@ thread() {
   export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
   $short || targets+=(graftd)
   build tsan "${units[@]}" "${targets[@]}"
+  ! $only_build || return 0
   for name in "${units[@]}"; do
     suite $at "$name" "${still[@]}" "$at/test/$name"
   done
@@ -91,5 +99,6 @@ thread() {
 for kind in "${kinds[@]}"; do
   $kind
 done
+! $only_build || exit 0
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

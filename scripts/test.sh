@@ -55,6 +55,22 @@ await_aside() {
   return $code
 }
 
+# Tests with real processes mostly wait. What later suites need is built in the time that they leave,
+# and in no other: as idle work, in a session of its own, since Linux shares the cores among sessions
+# first. A build that fails is told by the suite that needs it.
+build_ahead() {
+  setsid chrt --idle 0 bash -c 'echo 19 >/proc/self/autogroup
+    scripts/sanitize.sh --short --only-build; scripts/fuzz.sh --only-build; scripts/before.sh true' \
+    >build/ahead.log 2>&1 &
+  ahead_pid=$!
+  trap 'pkill -s "$ahead_pid"' EXIT
+}
+await_ahead() {
+  note 'the other builds'
+  wait "$ahead_pid"
+  trap - EXIT
+}
+
 finish() {
   local one
   note 'the end'
@@ -115,19 +131,18 @@ scripts/install-deps.sh "$($quick && echo --test || echo --all)" || {
 }
 suite build build
 [ "$failed" -eq 0 ] || finish
-# Real processes mostly wait; the version before is built in what time they leave, and in no other.
-$quick || aside chrt --idle 0 scripts/before.sh true
-note ctest
-run_ctest
-$quick || suite 'the version before' await_aside
-$quick || suite 'an upgrade and back' scripts/before.sh python3 test/e2e/run.py upgrade
+$quick || build_ahead
 [ ! -x viz/page/test/run.sh ] || suite 'the page' viz/page/test/run.sh
-$quick || suite 'mutated input' scripts/fuzz.sh
-$quick || suite sanitizers scripts/sanitize.sh --short
-$quick || suite clang scripts/check-clang.sh --rest
 # The emulated machine has one core; the engine mostly waits for the other.
 $quick || aside test/vm/run.sh
 $quick || suite 'a real container engine' test/engine/run.py
 $quick || suite 'the package on fresh machines' test/package/run.py
 $quick || suite 'faults in a real kernel' await_aside
+note ctest
+run_ctest
+$quick || await_ahead
+$quick || suite 'an upgrade and back' scripts/before.sh python3 test/e2e/run.py upgrade
+$quick || suite 'mutated input' scripts/fuzz.sh
+$quick || suite sanitizers scripts/sanitize.sh --short
+$quick || suite clang scripts/check-clang.sh --rest
 finish
