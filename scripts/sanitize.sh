@@ -68,6 +68,7 @@ address() {
   mapfile -t units < <(tests_of core store $($short || echo net viz cmd))
   export ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1
   export UBSAN_OPTIONS=print_stacktrace=1
+  $short || targets+=(sim_lessons_test) # it needs all of vizor
   build asan "${units[@]}" "${targets[@]}"
   ! $only_build || return 0
   # Thousands of forks of a watched process take an hour; what they try, the seeds below try too.
@@ -76,6 +77,7 @@ address() {
       --source-file-exclude='*enumeration_test*,*failing_disk_test*,*/log/crash_test*'
   done
   suite $at sim_test $at/test/sim/sim_test
+  $short || suite $at sim_lessons_test $at/test/sim/sim_lessons_test
   suite $at stories $at/graftd_scenarios test/scenarios
   suite $at seeds $at/graftd_sim --seeds 1..100 --seconds 60 --jobs 2
   suite $at seeds_real_store $at/graftd_sim --storage real --seeds 1..100 --seconds 25 --jobs 2

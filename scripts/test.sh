@@ -102,6 +102,7 @@ run_ctest() {
   local report=build/release/ctest.log only=()
   $quick && only=(-LE e2e)
   ctest --preset release -j "$(nproc)" "${only[@]}" 2>&1 | tee "$report"
+  grep -h '^NOT PLAYED' build/release/Testing/Temporary/LastTest.log
   local total bad name
   read -r bad total < <(sed -nE 's/.*, ([0-9]+) tests failed out of ([0-9]+).*/\1 \2/p' "$report")
   if [ -z "${total:-}" ] || [ "$total" -eq 0 ]; then

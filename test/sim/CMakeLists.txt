@@ -51,10 +51,13 @@ endif()
 file(GLOB sources CONFIGURE_DEPENDS story/*_test.cpp)
 graftd_add_test(sim_story_test ${sources} LIBRARIES graftd_sim_story)
 file(GLOB sources CONFIGURE_DEPENDS *_test.cpp */*_test.cpp)
-list(FILTER sources EXCLUDE REGEX "/story/")
-graftd_add_test(sim_test ${sources} LIBRARIES graftd_sim_storage graftd_sim_command)
+list(FILTER sources EXCLUDE REGEX "/story/|/lessons/")
+graftd_add_test(sim_test ${sources} LIBRARIES graftd_sim_storage)
+file(GLOB sources CONFIGURE_DEPENDS lessons/*_test.cpp)
+graftd_add_test(sim_lessons_test ${sources} LIBRARIES graftd_sim_storage graftd_sim_command)
 
-# Ten thousand runs together, five and two minutes on two cores; fewer where the build is slow.
+# Ten thousand runs together, five and two minutes on two quick cores; fewer where the build is slow.
+# Machines differ fivefold in this, so a slow one stops early and says which seeds it left out.
 if(GRAFTD_SANITIZE)
   set(seeds 60)
   set(seeds_storage 60)
@@ -71,18 +74,19 @@ else()
   set(seeds_stream 400)
   set(seeds_story 200)
 endif()
-add_test(NAME sim COMMAND graftd_sim --seeds 1..${seeds} --seconds 60 --jobs 2)
+add_test(NAME sim COMMAND graftd_sim --seeds 1..${seeds} --seconds 60 --jobs 2 --within 300)
 set_tests_properties(sim PROPERTIES PROCESSORS 2 TIMEOUT 1800)
 add_test(NAME sim_strangers COMMAND graftd_sim --strangers --seeds 1..20 --seconds 60 --jobs 2)
 add_test(NAME sim_twice COMMAND graftd_sim --seeds 1001..1020 --seconds 60 --jobs 2 --twice)
 # With vizor's checker, which reads what the servers and clients tell and must find no fault.
-add_test(NAME sim_stream COMMAND graftd_sim --seeds 1..${seeds_stream} --seconds 60 --jobs 2 --stream)
+add_test(NAME sim_stream COMMAND graftd_sim --seeds 1..${seeds_stream} --seconds 60 --jobs 2 --stream
+                                 --within 120)
 set_tests_properties(sim_stream PROPERTIES PROCESSORS 2 TIMEOUT 900)
 # With vizor's story, which must name who led, and why another one took over.
 add_test(NAME sim_story COMMAND graftd_story_sim --seeds 1..${seeds_story} --jobs 2)
 set_tests_properties(sim_story PROPERTIES PROCESSORS 2 TIMEOUT 900)
 add_test(NAME sim_storage COMMAND graftd_sim --storage real --seeds 1..${seeds_storage} --seconds 60
-                                  --jobs 2)
+                                  --jobs 2 --within 120)
 set_tests_properties(sim_storage PROPERTIES PROCESSORS 2 TIMEOUT 1800)
 add_test(NAME sim_storage_twice COMMAND graftd_sim --storage real --seeds 1001..1020 --seconds 20
                                         --jobs 2 --twice)

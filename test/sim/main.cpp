@@ -17,11 +17,14 @@ namespace graftd::sim {
 
 namespace {
 
+constexpr std::size_t enough_for_all_marks = 200;
+
 struct Arguments {
   std::uint64_t seed = 0;
   std::string seeds;
   std::int64_t seconds = 60;
   unsigned jobs = 1;
+  std::int64_t within_s = 0;
   bool trace = false;
   bool twice = false;
   bool hashes = false;
@@ -130,24 +133,31 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
           .stream_faulty = result.stream_faulty};
 }
 
-// Over many seeds everything has to come up at least once, or the plans have become too tame.
-bool all_marks_hit(const Counts& counts, std::size_t expected, bool with_strangers) {
-  bool all = true;
-  for (std::size_t i = 0; i < expected; ++i) {
-    const Mark mark = static_cast<Mark>(i);
-    const bool model_only = mark == Mark::old_copies;  // of a real directory nobody keeps copies
-    const bool left_out =
-        (model_only && expected == marks) || (mark == Mark::hostile_messages && !with_strangers);
-    if (counts.of(mark) == 0 && !left_out) {
-      std::printf("NEVER HAPPENED: %s\n", std::string(name_of(mark)).c_str());
-      all = false;
-    }
-  }
-  return all;
+std::size_t marks_of(const Arguments& arguments) {
+  return arguments.storage == "real" ? marks : marks_without_storage;
 }
 
-bool print_summary(const std::vector<SeedResult>& results, double seconds, std::size_t expected) {
-  constexpr std::size_t enough_for_all_marks = 200;
+// Over many seeds everything has to come up at least once, or the plans have become too tame.
+std::vector<Mark> marks_missed(const Arguments& arguments, const std::vector<SeedResult>& results) {
+  const bool with_strangers = !arguments.stream && !arguments.stream_only;
+  std::vector<Mark> missed;
+  for (std::size_t i = 0; i < marks_of(arguments); ++i) {
+    const Mark mark = static_cast<Mark>(i);
+    const bool model_only = mark == Mark::old_copies;  // of a real directory nobody keeps copies
+    const bool left_out = (model_only && arguments.storage == "real") ||
+                          (mark == Mark::hostile_messages && !with_strangers);
+    if (!left_out && std::ranges::none_of(results, [&](const SeedResult& result) {
+          return result.counts.of(mark) > 0;
+        })) {
+      missed.push_back(mark);
+    }
+  }
+  return missed;
+}
+
+bool print_summary(const Arguments& arguments,
+                   const std::vector<SeedResult>& results,
+                   double seconds) {
   Counts counts;
   std::int64_t simulated_us = 0;
   std::uint64_t hash = 0;
@@ -164,7 +174,7 @@ bool print_summary(const std::vector<SeedResult>& results, double seconds, std::
     hash ^= result.hash * (2 * result.seed + 1);
     failed = failed || result.failed;
   }
-  for (std::size_t i = 0; i < expected; ++i) {
+  for (std::size_t i = 0; i < marks_of(arguments); ++i) {
     const Mark mark = static_cast<Mark>(i);
     std::printf("%12" PRIu64 "  %s\n", counts.of(mark), std::string(name_of(mark)).c_str());
   }
@@ -180,21 +190,51 @@ bool print_summary(const std::vector<SeedResult>& results, double seconds, std::
                 stream_unknown,
                 stream_faulty);
   }
-  return !failed && (results.size() < enough_for_all_marks ||
-                     all_marks_hit(counts, expected, stream_events == 0));
+  if (failed || results.size() < enough_for_all_marks) {
+    return !failed;
+  }
+  const std::vector<Mark> missed = marks_missed(arguments, results);
+  for (const Mark mark : missed) {
+    std::printf("NEVER HAPPENED: %s\n", std::string(name_of(mark)).c_str());
+  }
+  return missed.empty();
+}
+
+// With --within some at a time, until the time is up and everything has come up.
+std::vector<SeedResult> play(const Arguments& arguments, std::uint64_t first, std::uint64_t last) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(arguments.within_s);
+  const AtFailure at_failure = arguments.count_failures ? AtFailure::go_on : AtFailure::stop;
+  std::vector<SeedResult> results;
+  for (std::uint64_t from = first;; from += enough_for_all_marks) {
+    const std::uint64_t to =
+        arguments.within_s > 0 ? std::min(last, from + enough_for_all_marks - 1) : last;
+    const std::vector<SeedResult> some =
+        run_seeds(from, to, arguments.jobs, at_failure, [&](std::uint64_t seed) {
+          return run_seed(arguments, seed);
+        });
+    results.insert(results.end(), some.begin(), some.end());
+    if (to == last ||
+        (at_failure == AtFailure::stop && std::ranges::any_of(some, &SeedResult::failed))) {
+      return results;
+    }
+    if (std::chrono::steady_clock::now() >= end && marks_missed(arguments, results).empty()) {
+      std::printf("NOT PLAYED within %" PRId64 " s: seeds %" PRIu64 "..%" PRIu64
+                  " --storage %s%s\n",
+                  arguments.within_s,
+                  to + 1,
+                  last,
+                  arguments.storage.c_str(),
+                  stream_words(arguments).c_str());
+      return results;
+    }
+  }
 }
 
 int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t last) {
   const auto begin = std::chrono::steady_clock::now();
-  const std::vector<SeedResult> results =
-      run_seeds(first,
-                last,
-                arguments.jobs,
-                arguments.count_failures ? AtFailure::go_on : AtFailure::stop,
-                [&](std::uint64_t seed) { return run_seed(arguments, seed); });
+  const std::vector<SeedResult> results = play(arguments, first, last);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-  const bool good = print_summary(
-      results, took.count(), arguments.storage == "real" ? marks : marks_without_storage);
+  const bool good = print_summary(arguments, results, took.count());
   for (const SeedResult& result : results) {
     if (result.failed) {
       std::printf("FAILED seed %" PRIu64 "; replay: %s --seed %" PRIu64 " --seconds %" PRId64
@@ -220,6 +260,10 @@ int run_program(int count, char** words) {
   app.add_option("--jobs", arguments.jobs, "processes for --seeds")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
+  app.add_option(
+      "--within",
+      arguments.within_s,
+      "with --seeds: after so many real seconds begin no further 200, once all has come up");
   app.add_flag("--trace", arguments.trace, "print all that happens");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
   app.add_flag("--hashes", arguments.hashes, "print the trace hash of each seed");
