@@ -139,7 +139,7 @@ measure() {
 try_seeds() {
   local own=$1 seeds=$2 exit_code seed what
   shift 2
-  timeout 120 "$own/sim" --seeds "1..$seeds" "$@" >"$own/sim.log" 2>&1
+  timeout 300 "$own/sim" --seeds "1..$seeds" "$@" >"$own/sim.log" 2>&1
   exit_code=$?
   if [ $exit_code -eq 0 ] || [ $exit_code -eq 124 ]; then
     printf -- -
