@@ -1,5 +1,6 @@
 """Clients that tell vizor what they ask for and hear."""
 
+import itertools
 import subprocess
 import tempfile
 import unittest
@@ -24,12 +25,26 @@ class WatchedClients(unittest.TestCase):
             cluster.flags = ["-vizor", vizor.url]
             cluster.start()
             leader = cluster.wait_leader()
-            benches = [self.bench(cluster, vizor, seed) for seed in (1, 2)]
-            checked(vizor, 100)
+            seeds = itertools.count(1)
+            benches = []
+
+            def end_load():
+                while benches:
+                    self.assertNotIn("did not reach vizor", benches.pop().communicate(timeout=30)[1])
+
+            def load_until(count):
+                """A check takes a moment at which nobody asks for a key; a slow machine has few."""
+                def is_reached():
+                    if all(bench.poll() is not None for bench in benches):
+                        end_load()
+                        benches.extend(self.bench(cluster, vizor, next(seeds)) for _ in range(2))
+                    return linearizability(vizor)["count"] >= count
+                wait_until(f"{count} checks", is_reached, deadline_s=60)
+
+            load_until(100)
             leader.kill()
-            for bench in benches:
-                told = bench.communicate(timeout=30)[1]
-                self.assertNotIn("did not reach vizor", told)
+            load_until(linearizability(vizor)["count"] + 200)
+            end_load()
             end = checked(vizor, 300)
             self.assertEqual(end["verdict"], "holds", end["findings"])
             nodes = vizor.ask("/api/status")["state"]["nodes"]
