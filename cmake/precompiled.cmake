@@ -1,7 +1,7 @@
 # What nearly every file includes is read once instead of once a translation unit (1 to 2 s each),
-# in all presets but `dev`, so that a forgotten include shows there; scripts/check-clang.sh leaves it
-# out too.
-if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+# in `release`. Not in `dev`, so that a forgotten include shows there; not with clang, which writes
+# the path of the clone into it, so that ccache would know nothing in another one.
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   return()
 endif()
 

@@ -22,7 +22,6 @@ function(graftd_add_test name)
   # What is tested is optimised in full; the tests themselves need not be, and build a third faster.
   if(GRAFTD_SANITIZE)
     target_compile_options(${name} PRIVATE -O0)
-    set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   else()
     target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
   endif()
