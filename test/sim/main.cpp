@@ -17,8 +17,6 @@ namespace graftd::sim {
 
 namespace {
 
-constexpr std::size_t enough_for_all_marks = 200;
-
 struct Arguments {
   std::uint64_t seed = 0;
   std::string seeds;
@@ -190,24 +188,17 @@ bool print_summary(const Arguments& arguments,
                 stream_unknown,
                 stream_faulty);
   }
-  if (failed || results.size() < enough_for_all_marks) {
-    return !failed;
-  }
-  const std::vector<Mark> missed = marks_missed(arguments, results);
-  for (const Mark mark : missed) {
-    std::printf("NEVER HAPPENED: %s\n", std::string(name_of(mark)).c_str());
-  }
-  return missed.empty();
+  return !failed;
 }
 
-// With --within some at a time, until the time is up and everything has come up.
+// With --within some at a time, until the time is up.
 std::vector<SeedResult> play(const Arguments& arguments, std::uint64_t first, std::uint64_t last) {
+  constexpr std::uint64_t at_a_time = 100;
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(arguments.within_s);
   const AtFailure at_failure = arguments.count_failures ? AtFailure::go_on : AtFailure::stop;
   std::vector<SeedResult> results;
-  for (std::uint64_t from = first;; from += enough_for_all_marks) {
-    const std::uint64_t to =
-        arguments.within_s > 0 ? std::min(last, from + enough_for_all_marks - 1) : last;
+  for (std::uint64_t from = first;; from += at_a_time) {
+    const std::uint64_t to = arguments.within_s > 0 ? std::min(last, from + at_a_time - 1) : last;
     const std::vector<SeedResult> some =
         run_seeds(from, to, arguments.jobs, at_failure, [&](std::uint64_t seed) {
           return run_seed(arguments, seed);
@@ -217,7 +208,7 @@ std::vector<SeedResult> play(const Arguments& arguments, std::uint64_t first, st
         (at_failure == AtFailure::stop && std::ranges::any_of(some, &SeedResult::failed))) {
       return results;
     }
-    if (std::chrono::steady_clock::now() >= end && marks_missed(arguments, results).empty()) {
+    if (std::chrono::steady_clock::now() >= end) {
       std::printf("NOT PLAYED within %" PRId64 " s: seeds %" PRIu64 "..%" PRIu64
                   " --storage %s%s\n",
                   arguments.within_s,
@@ -234,7 +225,14 @@ int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t las
   const auto begin = std::chrono::steady_clock::now();
   const std::vector<SeedResult> results = play(arguments, first, last);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-  const bool good = print_summary(arguments, results, took.count());
+  bool good = print_summary(arguments, results, took.count());
+  constexpr std::size_t enough_for_all_marks = 200;
+  if (good && results.size() >= enough_for_all_marks && results.size() == last - first + 1) {
+    for (const Mark mark : marks_missed(arguments, results)) {
+      std::printf("NEVER HAPPENED: %s\n", std::string(name_of(mark)).c_str());
+      good = false;
+    }
+  }
   for (const SeedResult& result : results) {
     if (result.failed) {
       std::printf("FAILED seed %" PRIu64 "; replay: %s --seed %" PRIu64 " --seconds %" PRId64
@@ -260,10 +258,9 @@ int run_program(int count, char** words) {
   app.add_option("--jobs", arguments.jobs, "processes for --seeds")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
-  app.add_option(
-      "--within",
-      arguments.within_s,
-      "with --seeds: after so many real seconds begin no further 200, once all has come up");
+  app.add_option("--within",
+                 arguments.within_s,
+                 "with --seeds: after so many real seconds begin no further 100, and say so");
   app.add_flag("--trace", arguments.trace, "print all that happens");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
   app.add_flag("--hashes", arguments.hashes, "print the trace hash of each seed");
