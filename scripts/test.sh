@@ -144,6 +144,8 @@ run_ctest
 $quick || await_ahead
 $quick || suite 'an upgrade and back' scripts/before.sh python3 test/e2e/run.py upgrade
 $quick || suite 'mutated input' scripts/fuzz.sh
+# Most suites of the sanitizers take one core.
+$quick || aside chrt --idle 0 scripts/check-clang.sh --rest
 $quick || suite sanitizers scripts/sanitize.sh --short
-$quick || suite clang scripts/check-clang.sh --rest
+$quick || suite clang await_aside
 finish
