@@ -37,6 +37,7 @@ elseif(GRAFTD_SANITIZE STREQUAL "thread")
   target_compile_definitions(graftd_settings INTERFACE BOOST_ASIO_DISABLE_FENCED_BLOCK)
 endif()
 if(sanitizers)
+  target_compile_definitions(graftd_settings INTERFACE GRAFTD_SANITIZED) # each compiler says it otherwise
   target_compile_options(graftd_settings INTERFACE ${sanitizers})
   # GCC 12 takes copies of short strings for too long, and parts of std::regex for uninitialised, once
   # they are watched.

@@ -11,7 +11,7 @@
 
 namespace graftd {
 
-#if defined(__GLIBC__) && !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#if defined(__GLIBC__) && !defined(GRAFTD_SANITIZED)
 
 namespace {
 
