@@ -38,6 +38,7 @@ suite() {
   if "$@" >"$log" 2>&1; then
     passed=$((passed + 1))
     echo "sanitize: $name passed ($((SECONDS - start)) s)"
+    grep '^NOT PLAYED' "$log"
   else
     failed=$((failed + 1))
     echo "sanitize: $name FAILED; the end of $log:"
@@ -79,8 +80,8 @@ address() {
   suite $at sim_test $at/test/sim/sim_test
   $short || suite $at sim_lessons_test $at/test/sim/sim_lessons_test
   suite $at stories $at/graftd_scenarios test/scenarios
-  suite $at seeds $at/graftd_sim --seeds 1..100 --seconds 60 --jobs 2
-  suite $at seeds_real_store $at/graftd_sim --storage real --seeds 1..100 --seconds 25 --jobs 2
+  suite $at seeds $at/graftd_sim --seeds 1..100 --seconds 60 --jobs 2 --within 60
+  suite $at seeds_real_store $at/graftd_sim --storage real --seeds 1..100 --seconds 25 --jobs 2 --within 60
 }
 
 # The sanitizer wants its memory where a random layout may have put something else.

@@ -193,7 +193,7 @@ bool print_summary(const Arguments& arguments,
 
 // With --within some at a time, until the time is up.
 std::vector<SeedResult> play(const Arguments& arguments, std::uint64_t first, std::uint64_t last) {
-  constexpr std::uint64_t at_a_time = 100;
+  constexpr std::uint64_t at_a_time = 50;
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(arguments.within_s);
   const AtFailure at_failure = arguments.count_failures ? AtFailure::go_on : AtFailure::stop;
   std::vector<SeedResult> results;
@@ -260,7 +260,7 @@ int run_program(int count, char** words) {
       ->check(CLI::Range(1, 256));
   app.add_option("--within",
                  arguments.within_s,
-                 "with --seeds: after so many real seconds begin no further 100, and say so");
+                 "with --seeds: after so many real seconds begin no further 50, and say so");
   app.add_flag("--trace", arguments.trace, "print all that happens");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
   app.add_flag("--hashes", arguments.hashes, "print the trace hash of each seed");
