@@ -238,7 +238,7 @@ std::optional<Refusal> refusal_beside(const Greeting& linked,
     }
     return Refusal{newcomer.node.text +
                    " runs elsewhere with another copy of this data directory, and keeps its place; "
-                   "stop this one, and delete its directory"};
+                   "stop the one whose directory is the older"};
   }
   if (is_earlier) {
     return Refusal{
