@@ -6,7 +6,7 @@
 # Usage: scripts/fuzz.sh [--seconds N] [--only-build] [NAME...]
 #   --seconds N    for each (default 8), two at a time
 #   --only-build   and run nothing
-# It is not optimised, which would take ten times as long as eight seconds of each. For a long hunt,
+# It is built without optimising, which is quick to build and tries few inputs. For a long hunt,
 # write -O1 into the preset fuzz.
 set -u
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1

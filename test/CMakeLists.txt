@@ -1,4 +1,4 @@
-# Fifty programs are linked here; gold does it in a third of the time.
+# Fifty programs are linked here; gold is the quicker linker.
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=gold GRAFTD_HAS_GOLD)
 set(linker -fuse-ld=bfd)
