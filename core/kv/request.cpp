@@ -220,4 +220,47 @@ Request read_request(ByteReader& in) {
   return MembersRequest{};
 }
 
+namespace {
+
+std::uint64_t weight_of(const KeyTransaction& it) {
+  std::uint64_t bytes = 0;
+  for (const Comparison& comparison : it.comparisons) {
+    bytes += sizeof comparison + comparison.keys.from.size() + comparison.value.size();
+  }
+  for (const std::vector<Operation>* operations : {&it.then, &it.otherwise}) {
+    for (const Operation& operation : *operations) {
+      const auto* pair = std::get_if<KeyValue>(&operation);
+      const auto* change = std::get_if<ChangeKey>(&operation);
+      const auto* inner = std::get_if<InnerTransaction>(&operation);
+      bytes += sizeof operation;
+      bytes += pair != nullptr     ? pair->key.size() + pair->value.size()
+               : change != nullptr ? change->key.size() + change->value.value_or("").size()
+               : inner != nullptr  ? weight_of(inner->one.front())
+                                   : 0;
+    }
+  }
+  return bytes;
+}
+
+}  // namespace
+
+std::uint64_t weight_of(const Request& request) {
+  constexpr std::uint64_t fixed = 256;
+  return fixed +
+         std::visit(overloaded{
+                        [](const GetRequest& it) -> std::uint64_t { return it.key.size(); },
+                        [](const PutRequest& it) -> std::uint64_t {
+                          std::uint64_t bytes = 0;
+                          for (const KeyValue& pair : it.pairs) {
+                            bytes += pair.key.size() + pair.value.size();
+                          }
+                          return bytes;
+                        },
+                        [](const DeleteRequest& it) -> std::uint64_t { return it.key.size(); },
+                        [](const TransactionRequest& it) { return weight_of(it.transaction); },
+                        [](const auto&) -> std::uint64_t { return 0; },
+                    },
+                    request);
+}
+
 }  // namespace graftd

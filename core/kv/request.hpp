@@ -306,6 +306,9 @@ using Outcome = std::variant<Applied,
                              Renewed,
                              LeasesReport>;
 
+// Bytes that a request holds while it waits, near enough for limits.
+std::uint64_t weight_of(const Request& request);
+
 // Requests and outcomes as they travel between a follower and the leader. Only those that can be
 // forwarded have an encoding: StatusRequest and local reads are answered where they are asked.
 void write_request(ByteWriter& out, const Request& request);

@@ -148,8 +148,6 @@ class PendingRequests {
   Ticket last_ = 0;
 };
 
-// Bytes that a request holds while it waits, near enough for limits.
-std::uint64_t weight_of(const Request& request);
 // Of keys.
 bool is_write(const Request& request);
 // Reads, and questions about the cluster: asking twice does no harm.

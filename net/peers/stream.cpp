@@ -50,32 +50,42 @@ std::size_t body_weight(const AppendRequest& it) {
   return bytes;
 }
 
-std::size_t body_weight(const InstallRequest& it) {
+std::size_t body_weight(const std::vector<Cell>& cells) {
   std::size_t bytes = 0;
-  for (const Record& record : it.records) {
-    bytes += record.name.size() + record.bytes.size() + pair_overhead_bytes;
-  }
-  for (const Cell& cell : it.cells) {
+  for (const Cell& cell : cells) {
     bytes += cell.key.size() + cell.versioned.value.size() + pair_overhead_bytes;
   }
   return bytes;
 }
 
-std::size_t body_weight(const ForwardRequest& it) {
-  const auto* put = std::get_if<PutRequest>(&it.request);
-  if (put == nullptr) {
-    return 0;
-  }
-  std::size_t bytes = 0;
-  for (const KeyValue& pair : put->pairs) {
-    bytes += pair.key.size() + pair.value.size() + pair_overhead_bytes;
+std::size_t body_weight(const InstallRequest& it) {
+  std::size_t bytes = body_weight(it.cells);
+  for (const Record& record : it.records) {
+    bytes += record.name.size() + record.bytes.size() + pair_overhead_bytes;
   }
   return bytes;
 }
 
-std::size_t body_weight(const ForwardReply& it) {
-  const auto* found = std::get_if<Found>(&it.outcome);
-  return found == nullptr ? 0 : found->value.size();
+std::size_t body_weight(const Decision& it) {
+  std::size_t bytes = 0;
+  for (const OperationResult& result : it.results) {
+    if (const auto* listing = std::get_if<Listing>(&result)) {
+      bytes += body_weight(listing->cells);
+    } else if (const auto* inner = std::get_if<InnerDecision>(&result)) {
+      bytes += body_weight(inner->one.front());
+    }
+  }
+  return bytes;
+}
+
+std::size_t body_weight(const ForwardReply& reply) {
+  return std::visit(overloaded{
+                        [](const Found& it) { return it.value.size(); },
+                        [](const Listed& it) { return body_weight(it.listing.cells); },
+                        [](const Decided& it) { return body_weight(it.decision); },
+                        [](const auto&) { return std::size_t{0}; },
+                    },
+                    reply.outcome);
 }
 
 }  // namespace
@@ -200,14 +210,15 @@ void PeerStream::close() {
 
 std::size_t weight_of(const Message& message) {
   return message_overhead_bytes +
-         std::visit(overloaded{
-                        [](const AppendRequest& it) { return body_weight(it); },
-                        [](const InstallRequest& it) { return body_weight(it); },
-                        [](const ForwardRequest& it) { return body_weight(it); },
-                        [](const ForwardReply& it) { return body_weight(it); },
-                        [](const auto&) { return std::size_t{0}; },
-                    },
-                    message.body);
+         std::visit(
+             overloaded{
+                 [](const AppendRequest& it) { return body_weight(it); },
+                 [](const InstallRequest& it) { return body_weight(it); },
+                 [](const ForwardRequest& it) -> std::size_t { return weight_of(it.request); },
+                 [](const ForwardReply& it) { return body_weight(it); },
+                 [](const auto&) { return std::size_t{0}; },
+             },
+             message.body);
 }
 
 bool PeerQueue::push(Message& message) {

@@ -148,6 +148,31 @@ TEST_CASE("G7: a queue is bounded in messages and bytes, but takes one message o
   CHECK(frames.size() > 5000);
 }
 
+TEST_CASE("G7: the values of transactions and of what they read count in a queue, too") {
+  const std::string value(5000, 'v');
+  KeyTransaction put;
+  put.then = {KeyValue{"k", value}};
+  Listing listing;
+  listing.cells.emplace_back().versioned.value = value;
+  Decided decided;
+  decided.decision.results = {listing};
+  Decided deeper;
+  deeper.decision.results = {InnerDecision{{decided.decision}}};
+  TransactionRequest request;
+  request.transaction = put;
+  for (const decltype(Message::body)& body :
+       std::vector<decltype(Message::body)>{ForwardRequest{request},
+                                            ForwardReply{{}, Listed{listing, {}}},
+                                            ForwardReply{{}, decided},
+                                            ForwardReply{{}, deeper}}) {
+    Message message{.from = name(0), .to = name(1), .id = {}, .hlc = {}, .term = {}, .body = body};
+    PeerQueue queue(3, 6000);
+    Message second = message;
+    CHECK(queue.push(message));
+    CHECK_FALSE(queue.push(second));
+  }
+}
+
 TEST_CASE("messages wait for a first connection, and are dropped when it fails") {
   boost::asio::io_context loop;
   Server a(loop, identity(0), quick());
