@@ -77,7 +77,7 @@ void on_hangup(int /*signal*/) {
 
 }  // namespace
 
-void open_anew_on_hangup() {
+void outlive_hangups() {
   for (Stream& stream : standard_streams) {
     remember(stream);
   }
@@ -88,6 +88,7 @@ void open_anew_on_hangup() {
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);
   sigaction(SIGHUP, &action, nullptr);
+  std::signal(SIGPIPE, SIG_IGN);
 }
 
 }  // namespace graftd

@@ -108,7 +108,7 @@ int run_node(const NodeOptions& wanted) {
 }  // namespace
 
 int node_main(std::vector<std::string> arguments) {
-  open_anew_on_hangup();
+  outlive_hangups();
   const bool only_checks = !arguments.empty() && arguments.front() == "check";
   if (only_checks) {
     arguments.erase(arguments.begin());

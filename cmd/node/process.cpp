@@ -364,7 +364,6 @@ NodeProcess::NodeProcess(const NodeOptions& options) : state_(std::make_unique<S
 NodeProcess::~NodeProcess() = default;
 
 RunEnd NodeProcess::run(const std::function<OpenedStore()>& open) {
-  std::signal(SIGPIPE, SIG_IGN);
   state_->start(state_->answer_while(open));
   state_->loop.run();
   return {state_->exit_code,

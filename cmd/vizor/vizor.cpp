@@ -387,7 +387,7 @@ int vizor_main(std::vector<std::string> arguments) {
   if (!arguments.empty() && arguments.front() == "token") {
     return change_token({arguments.begin() + 1, arguments.end()}, std::cout);
   }
-  open_anew_on_hangup();
+  outlive_hangups();
   const VizorCommand command = parse_vizor_options(arguments);
   if (command.help) {
     std::cout << help_text(vizor_manual(), arguments);

@@ -62,6 +62,14 @@ class Between(unittest.TestCase):
             wait_until("a new file", lambda: os.path.exists(vizor.errors))
             self.assertTrue(vizor.answers())
 
+    def test_SIGPIPE_ends_nobody(self):
+        with Cluster(1) as cluster, Vizor(cluster.directory) as vizor:
+            node = cluster.start().wait_leader()
+            for process in (node.process, vizor.process):
+                process.send_signal(signal.SIGPIPE)
+            self.assertTrue(node.is_leader())
+            self.assertTrue(vizor.answers())
+
     def test_a_key_that_reads_as_help_is_never_dropped_in_silence(self):
         for words in (["put", "k", "v", "-h"], ["get", "k", "--help"], ["del", "k", "-help"]):
             self.assertEqual(run_client(*words).returncode, 2, words)
