@@ -47,7 +47,8 @@ std::string start_sentence(const NodeOptions& options,
   return "started graftd " GRAFTD_VERSION " in " + options.data_directory + ", which " + past +
          identity.cluster.text + "; incarnation " + std::to_string(identity.incarnation.value) +
          (options.certs.empty() ? ", HTTP on " : ", HTTPS on ") + to_string(options.http_listen) +
-         ", peers on " + to_string(options.raft_advertised);
+         ", peers on " + to_string(options.raft_advertised) +
+         (options.loopback_only ? "; other machines need -certs or -insecure here" : "");
 }
 
 Instant instant_now() {
