@@ -8,6 +8,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 
 #include <netinet/tcp.h>
@@ -190,7 +191,16 @@ void PeerStream::took_bytes(std::size_t bytes) {
   if (!decoder_.error().empty()) {
     return broke(decoder_.error());
   }
-  read();
+  read_soon();
+}
+
+// After the answers to what was read have left: a read that finds nothing is a system call, too.
+void PeerStream::read_soon() {
+  boost::asio::post(socket_.get_executor(), [self = shared_from_this()] {
+    if (!self->closed_) {
+      self->read();
+    }
+  });
 }
 
 void PeerStream::broke(std::string why) {

@@ -54,6 +54,7 @@ class PeerStream : public std::enable_shared_from_this<PeerStream> {
 
  private:
   void read();
+  void read_soon();
   void took_bytes(std::size_t bytes);
   void broke(std::string why);
 
