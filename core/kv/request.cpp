@@ -222,21 +222,26 @@ Request read_request(ByteReader& in) {
 
 namespace {
 
+std::uint64_t weight_of(const KeyRange& keys) {
+  return keys.from.size() + (keys.to ? keys.to->size() : 0);
+}
+
 std::uint64_t weight_of(const KeyTransaction& it) {
+  const auto held_by = overloaded{
+      [](const KeyValue& put) { return put.key.size() + put.value.size(); },
+      [](const ChangeKey& put) { return put.key.size() + (put.value ? put.value->size() : 0); },
+      [](const EraseKeys& erase) { return weight_of(erase.keys); },
+      [](const ReadKeys& read) { return weight_of(read.keys); },
+      [](const InnerTransaction& inner) { return weight_of(inner.one.front()); },
+      [](const auto& /*of_a_lease*/) { return std::uint64_t{0}; },
+  };
   std::uint64_t bytes = 0;
   for (const Comparison& comparison : it.comparisons) {
-    bytes += sizeof comparison + comparison.keys.from.size() + comparison.value.size();
+    bytes += sizeof comparison + weight_of(comparison.keys) + comparison.value.size();
   }
   for (const std::vector<Operation>* operations : {&it.then, &it.otherwise}) {
     for (const Operation& operation : *operations) {
-      const auto* pair = std::get_if<KeyValue>(&operation);
-      const auto* change = std::get_if<ChangeKey>(&operation);
-      const auto* inner = std::get_if<InnerTransaction>(&operation);
-      bytes += sizeof operation;
-      bytes += pair != nullptr     ? pair->key.size() + pair->value.size()
-               : change != nullptr ? change->key.size() + change->value.value_or("").size()
-               : inner != nullptr  ? weight_of(inner->one.front())
-                                   : 0;
+      bytes += sizeof operation + std::visit<std::uint64_t>(held_by, operation);
     }
   }
   return bytes;

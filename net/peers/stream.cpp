@@ -79,11 +79,23 @@ std::size_t body_weight(const Decision& it) {
   return bytes;
 }
 
+std::size_t body_weight(const LeasesReport& it) {
+  std::size_t bytes = 0;
+  for (const LeaseReport& lease : it.leases) {
+    bytes += pair_overhead_bytes;
+    for (const std::string& key : lease.keys) {
+      bytes += key.size() + pair_overhead_bytes;
+    }
+  }
+  return bytes;
+}
+
 std::size_t body_weight(const ForwardReply& reply) {
   return std::visit(overloaded{
                         [](const Found& it) { return it.value.size(); },
                         [](const Listed& it) { return body_weight(it.listing.cells); },
                         [](const Decided& it) { return body_weight(it.decision); },
+                        [](const LeasesReport& it) { return body_weight(it); },
                         [](const auto&) { return std::size_t{0}; },
                     },
                     reply.outcome);

@@ -148,7 +148,7 @@ TEST_CASE("G7: a queue is bounded in messages and bytes, but takes one message o
   CHECK(frames.size() > 5000);
 }
 
-TEST_CASE("G7: the values of transactions and of what they read count in a queue, too") {
+TEST_CASE("G7: keys and values of transactions, listings and leases count in a queue, too") {
   const std::string value(5000, 'v');
   KeyTransaction put;
   put.then = {KeyValue{"k", value}};
@@ -160,8 +160,17 @@ TEST_CASE("G7: the values of transactions and of what they read count in a queue
   deeper.decision.results = {InnerDecision{{decided.decision}}};
   TransactionRequest request;
   request.transaction = put;
+  TransactionRequest reading;
+  reading.transaction.then = {ReadKeys{.keys = {.from = "a", .to = value}}};
+  TransactionRequest erasing;
+  erasing.transaction.otherwise = {EraseKeys{.keys = beginning_with(value.substr(2500))}};
+  LeasesReport leases;
+  leases.leases.emplace_back().keys = {value};
   for (const decltype(Message::body)& body :
        std::vector<decltype(Message::body)>{ForwardRequest{request},
+                                            ForwardRequest{reading},
+                                            ForwardRequest{erasing},
+                                            ForwardReply{{}, leases},
                                             ForwardReply{{}, Listed{listing, {}}},
                                             ForwardReply{{}, decided},
                                             ForwardReply{{}, deeper}}) {
