@@ -55,12 +55,13 @@ std::optional<Decision> StateMachine::decide_again(const KeyTransaction& transac
                                                    const FirstDecision& first) const {
   const std::vector<Operation>& operations = first.held ? transaction.then : transaction.otherwise;
   Decision decision{.held = first.held, .results = {}, .flaw = first.flaw};
+  std::uint64_t bytes_listed = 0;
   const auto read = [&](const ReadKeys& it, std::size_t at) -> std::optional<OperationResult> {
     const std::optional<Revision> then =
         it.at != Revision{} ? it.at : revision_for(it.keys, operations, at, first);
     return then && history_ && *then >= history_->compacted()
                ? std::optional<OperationResult>(
-                     this->read({it.keys, it.keys_max, *then, it.extent}))
+                     this->read({it.keys, it.keys_max, *then, it.extent}, bytes_listed))
                : std::nullopt;
   };
   const auto erase = [&](const KeyRange& keys, std::size_t at) -> std::optional<OperationResult> {

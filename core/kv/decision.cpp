@@ -216,7 +216,7 @@ OperationResult StateMachine::carry_out(const Operation& operation, Doing& doing
             if (it.at != Revision{}) {
               end_revision();  // what was is found behind what this transaction has done so far
             }
-            return read(it);
+            return read(it, doing.bytes_listed);
           },
           [&](const GrantLease& it) -> OperationResult {
             doing.granted = it.id == LeaseId{} ? free_lease(doing.index) : it.id;

@@ -8,39 +8,24 @@
 
 namespace graftd {
 
-namespace {
-
-// A listing that ends when it is full.
-class Gathered {
- public:
-  explicit Gathered(std::uint64_t keys_max) : keys_max_(keys_max) {}
-
-  // False: there is no room for it.
-  bool take(const std::string& key, const Versioned& version) {
-    const bool has_room = keys_max_ == 0 || listing.cells.size() < keys_max_;
-    if (!has_room || bytes_ >= StateMachine::listing_bytes_max) {
-      listing.more = true;
-      return false;
-    }
-    bytes_ += weight_of(key, version);
-    listing.cells.push_back({key, version});
-    return true;
-  }
-
-  Listing listing;
-
- private:
-  std::uint64_t keys_max_;
-  std::uint64_t bytes_ = 0;
-};
-
-}  // namespace
-
 Listing StateMachine::read(const ReadKeys& it) const {
+  std::uint64_t bytes_listed = 0;
+  return read(it, bytes_listed);
+}
+
+Listing StateMachine::read(const ReadKeys& it, std::uint64_t& bytes_listed) const {
   Listing listing;
+  const auto take = [&](const std::string& key, const Versioned& version) {
+    listing.more = (it.keys_max != 0 && listing.cells.size() >= it.keys_max) ||
+                   bytes_listed >= listing_bytes_max;
+    if (!listing.more) {
+      bytes_listed += weight_of(key, version);
+      listing.cells.push_back({key, version});
+    }
+    return !listing.more;
+  };
   if (it.extent != Extent::count) {
-    listing =
-        it.at == Revision{} ? list(it.keys, it.keys_max) : list_at(it.keys, it.keys_max, it.at);
+    it.at == Revision{} ? visit_now(it.keys, take) : visit_at(it.keys, it.at, take);
   }
   if (it.extent != Extent::keys) {
     const bool is_whole = it.extent == Extent::keys_and_count && !listing.more;
@@ -62,17 +47,17 @@ std::uint64_t StateMachine::count(const ReadKeys& it) const {
                        it.keys.to ? values_.from(*it.keys.to) : values_.end());
 }
 
-Listing StateMachine::list(const KeyRange& keys, std::uint64_t keys_max) const {
-  Gathered gathered(keys_max);
+// Each key that is there, until `visit` returns false.
+template <class Visit>
+void StateMachine::visit_now(const KeyRange& keys, Visit visit) const {
   auto place = values_.from(keys.from);
   while (place.cell() != nullptr && keys.holds(place.cell()->key) &&
-         gathered.take(place.cell()->key, place.cell()->version)) {
+         visit(place.cell()->key, place.cell()->version)) {
     place.advance();
   }
-  return std::move(gathered.listing);
 }
 
-// Each key that was there, until `visit` returns false. It is there now, or it is gone; or there
+// The same of those that were there. Each is there now, or it is gone; or there
 // was none since.
 template <class Visit>
 void StateMachine::visit_at(const KeyRange& keys, Revision at, Visit visit) const {
@@ -98,14 +83,6 @@ void StateMachine::visit_at(const KeyRange& keys, Revision at, Visit visit) cons
       place.advance();
     }
   }
-}
-
-Listing StateMachine::list_at(const KeyRange& keys, std::uint64_t keys_max, Revision at) const {
-  Gathered gathered(keys_max);
-  visit_at(keys, at, [&](const std::string& key, const Versioned& version) {
-    return gathered.take(key, version);
-  });
-  return std::move(gathered.listing);
 }
 
 std::vector<KeyEvent> StateMachine::put_by_compacted(const KeyRange& keys) const {

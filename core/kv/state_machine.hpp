@@ -87,17 +87,15 @@ class StateMachine {
 
   Unsaved take_unsaved() { return std::exchange(unsaved_, {}); }
 
-  // Listings end behind so many bytes, whatever was asked for.
+  // Listings end behind so many bytes, whatever was asked for. Those of one transaction have them
+  // together: every server carries it out, and a few bytes can ask for the same megabytes 100
+  // times.
   static constexpr std::uint64_t listing_bytes_max = std::uint64_t{4} << 20;
 
   // Of a revision that is neither compacted nor yet to come.
   Listing read(const ReadKeys& it) const;
   // A transaction would read what is forgotten, as things are now.
   bool reads_forgotten(const KeyTransaction& transaction) const;
-  // The keys in a range; at most so many, 0: all.
-  Listing list(const KeyRange& keys, std::uint64_t keys_max) const;
-  // The same as it was at such a revision.
-  Listing list_at(const KeyRange& keys, std::uint64_t keys_max, Revision at) const;
 
   // What happened to the keys in a range from a revision on that is not compacted: of each revision
   // all, and no more of them than is good for one answer.
@@ -182,8 +180,13 @@ class StateMachine {
     Revision at;
     std::vector<bool>::const_iterator held;
     LeaseId granted{};
+    std::uint64_t bytes_listed = 0;
   };
 
+  // Behind others, which have taken `bytes_listed`; its own are added.
+  Listing read(const ReadKeys& it, std::uint64_t& bytes_listed) const;
+  template <class Visit>
+  void visit_now(const KeyRange& keys, Visit visit) const;
   template <class Visit>
   void visit_at(const KeyRange& keys, Revision at, Visit visit) const;
   std::uint64_t count(const ReadKeys& it) const;

@@ -33,7 +33,7 @@ struct Life {
     }
     const bool alone = index > 5 && random.below(3) == 0;
     store.apply({++index}, encode_command(alone ? Command(Delete{key()}) : Command(it)));
-    then[store.counting()->revision.value] = store.list(all, 0);
+    then[store.counting()->revision.value] = store.read({all});
   }
 
   void compact() {
@@ -65,7 +65,7 @@ void check_past(const StateMachine& store, const std::map<std::uint64_t, Listing
   const Counting now = *store.counting();
   for (auto at = then.lower_bound(now.compacted.value); at != then.end(); ++at) {
     if (at->first <= now.revision.value) {
-      CHECK(store.list_at(beginning_with(""), 0, {at->first}) == at->second);
+      CHECK(store.read({beginning_with(""), 0, {at->first}}) == at->second);
     }
   }
   check_events(store, now.compacted.next());
@@ -75,7 +75,7 @@ void check_past(const StateMachine& store, const std::map<std::uint64_t, Listing
 // What is stored or sent of a store makes the same one.
 StateMachine again(const StateMachine& store, History pages) {
   StateMachine loaded;
-  for (const Cell& cell : store.list(beginning_with(""), 0).cells) {
+  for (const Cell& cell : store.read({beginning_with("")}).cells) {
     loaded.load(cell.key, cell.versioned);
   }
   CHECK(loaded.continue_history(*store.counting(), std::move(pages), {}));
@@ -144,7 +144,7 @@ TEST_CASE("H5: a history that is sent is compacted meanwhile, and has no gap") {
       life.write();
     }
     const StateMachine::Unsaved unsaved = life.store.take_unsaved();
-    const Listing keys = life.store.list(life.all, 0);
+    const Listing keys = life.store.read({life.all});
     const Revision sent = life.store.counting()->revision;
     History::Reader reader = life.store.history()->read_from_here(sent);
     History pages;

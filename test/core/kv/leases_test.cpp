@@ -125,7 +125,7 @@ TEST_CASE("leases and what is tied to them come back from their records") {
   for (const auto& [name, bytes] : disk) {
     CHECK((!bytes || load_record({sessions, pages, leases}, name, *bytes)));
   }
-  for (const Cell& cell : store.keys.list(beginning_with(""), 0).cells) {
+  for (const Cell& cell : store.keys.read({beginning_with("")}).cells) {
     loaded.load(cell.key, cell.versioned);
   }
   CHECK(loaded.continue_history(*store.keys.counting(), std::move(pages), std::move(leases)));

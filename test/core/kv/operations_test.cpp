@@ -55,6 +55,25 @@ TEST_CASE("H2: the comparisons of an inner transaction are decided before anythi
   CHECK(std::get<Listing>(within.results.at(1)).cells.at(0).versioned.value == "2");
 }
 
+TEST_CASE("the reads of a transaction share their limit, and its writes are done all the same") {
+  Store store;
+  store.decide({KeyValue{"a", std::string(StateMachine::listing_bytes_max / 2, 'v')}});
+  const ReadKeys read{.keys = only("a"), .extent = Extent::keys_and_count};
+  const KeyTransaction inner{.comparisons = {}, .then = {read}, .otherwise = {}};
+  const Decision told = store.decide(
+      {read, InnerTransaction{{inner}}, read, ReadKeys{only("b")}, KeyValue{"c", "1"}});
+  CHECK(std::get<Listing>(told.results.at(0)).cells.size() == 1);
+  const Decision& within = std::get<InnerDecision>(told.results.at(1)).one.at(0);
+  CHECK(std::get<Listing>(within.results.at(0)).cells.size() == 1);
+  CHECK(std::get<Listing>(told.results.at(2)) == Listing{.cells = {}, .more = true, .count = 1});
+  CHECK(std::get<Listing>(told.results.at(3)) == Listing{});  // there is none to be left out
+  CHECK(store.value_of("c") == "1");
+
+  const KeyTransaction thrice{.comparisons = {}, .then = {read, read, read}, .otherwise = {}};
+  const Decision first = store.decide(thrice);
+  CHECK(store.state.decide_again(thrice, {.revision = store.now(), .held = true}) == first);
+}
+
 TEST_CASE("a key that is changed keeps what is not given, and must be there") {
   Store store;
   store.decide({GrantLease{{7}, std::chrono::seconds(60)}, KeyValue{"a", "1", {7}}});
@@ -119,13 +138,13 @@ TEST_CASE("a long past is forgotten at once, and dropped bit by bit") {
   History& history = *store.state.history();
   CHECK(history.compacted() == store.now());
   CHECK(history.size() == writes - History::dropped_at_once_max);
-  CHECK(store.state.list_at(only("a"), 0, store.now()).cells.size() == 1);
+  CHECK(store.state.read({only("a"), 0, store.now()}).cells.size() == 1);
   CHECK_FALSE(history.forget_some());
   while (!history.forget_some()) {
   }
   CHECK(history.size() == 0);
   store.decide({KeyValue{"a", "again"}});
-  CHECK(store.state.list_at(only("a"), 0, store.now().prev()).cells.at(0).versioned.value ==
+  CHECK(store.state.read({only("a"), 0, store.now().prev()}).cells.at(0).versioned.value ==
         std::to_string(writes - 1));
 }
 
