@@ -3,9 +3,9 @@
 #include "net/etcd/store.hpp"
 #include "net/grpc/call.hpp"
 
-#include <deque>
 #include <functional>
 #include <google/protobuf/message.h>
+#include <list>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -34,29 +34,28 @@ class EtcdCall {
 class EtcdOutlet {
  public:
   void put(EtcdNext next) {
+    if (take_) {
+      return std::exchange(take_, nullptr)(std::move(next));
+    }
     waiting_.push_back(std::move(next));
-    give();
   }
 
   void next(EtcdTake take) {
-    take_ = std::move(take);
-    give();
+    if (waiting_.empty()) {
+      take_ = std::move(take);
+      return;
+    }
+    EtcdNext first = std::move(waiting_.front());
+    waiting_.pop_front();
+    take(std::move(first));
   }
 
   // Somebody waits for something.
   bool is_wanted() const { return take_ != nullptr; }
 
  private:
-  void give() {
-    if (take_ && !waiting_.empty()) {
-      EtcdNext next = std::move(waiting_.front());
-      waiting_.pop_front();
-      std::exchange(take_, nullptr)(std::move(next));
-    }
-  }
-
   EtcdTake take_;
-  std::deque<EtcdNext> waiting_;
+  std::list<EtcdNext> waiting_;  // empty while somebody waits; then a list costs nothing
 };
 
 template <class Told>

@@ -170,9 +170,8 @@ EtcdFlaw add_transaction(KeyTransaction& out,
 
 void write_result(pb::PutResponse& out, const pb::PutRequest& asked, EtcdResults& results) {
   if (asked.prev_kv()) {
-    const auto& before = results.take<Listing>();
-    if (!before.cells.empty()) {
-      write_key_value(*out.mutable_prev_kv(), before.cells.front());
+    for (const Cell& cell : results.take_before()) {
+      write_key_value(*out.mutable_prev_kv(), cell);
     }
   }
   results.skip();
@@ -182,7 +181,7 @@ void write_result(pb::DeleteRangeResponse& out,
                   const pb::DeleteRangeRequest& asked,
                   EtcdResults& results) {
   if (asked.prev_kv()) {
-    for (const Cell& cell : results.take<Listing>().cells) {
+    for (const Cell& cell : results.take_before()) {
       write_key_value(*out.add_prev_kvs(), cell);
     }
   }
@@ -210,6 +209,7 @@ class TransactionTeller {
     for (const pb::RequestOp& one : decision.held ? asked.success() : asked.failure()) {
       write(*out.add_responses(), one, results);
     }
+    is_whole_ = is_whole_ && results.is_whole();
     return is_whole_;
   }
 

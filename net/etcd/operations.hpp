@@ -39,11 +39,22 @@ class EtcdResults {
   // Null: what was to be read is forgotten.
   const Listing* take_listing() { return std::get_if<Listing>(&decision_.results.at(next_++)); }
 
+  // What keys were before they were written.
+  const std::vector<Cell>& take_before() {
+    const auto& listing = take<Listing>();
+    is_whole_ = is_whole_ && !listing.more;
+    return listing.cells;
+  }
+
   void skip() { ++next_; }
+
+  // False: some of what was taken as before is missing, because it is too large.
+  bool is_whole() const { return is_whole_; }
 
  private:
   const Decision& decision_;
   std::size_t next_ = 0;
+  bool is_whole_ = true;
 };
 
 void write_result(etcdserverpb::PutResponse& out,

@@ -25,6 +25,7 @@ struct EtcdNewest {
   std::atomic<std::uint64_t> revision = 0;
   std::atomic<std::uint64_t> index = 0;    // of an entry
   std::atomic<std::uint64_t> cluster = 0;  // 0: not known yet
+  std::atomic<bool> counts = false;        // a transaction has made the store keep its history
 };
 
 struct EtcdOptions {

@@ -12,6 +12,12 @@ namespace pb = etcdserverpb;
 
 namespace {
 
+GrpcStatus read_too_much() {
+  return {GrpcCode::resource_exhausted,
+          "graftd: the request was carried out, but what it read is larger than 4 MiB, or "
+          "forgotten; read large ranges by themselves"};
+}
+
 // Those that are one operation.
 template <class Told, class Asked>
 void decide_one(EtcdStore& store,
@@ -24,18 +30,40 @@ void decide_one(EtcdStore& store,
                [asked, reply](Told told, const Decided& decided) {
                  EtcdResults results(decided.decision);
                  write_result(told, asked, results);
-                 reply(std::move(told));
+                 results.is_whole() ? reply(std::move(told)) : reply(read_too_much());
                });
+}
+
+// A write that has nothing to decide: it tells its revision.
+template <class Told>
+void apply(EtcdStore& store, Request request, const EtcdReply<Told>& reply) {
+  store.ask(std::move(request), [self = store.shared_from_this(), reply](const Answer& answer) {
+    const auto* applied = std::get_if<Applied>(&answer.outcome);
+    if (applied == nullptr) {
+      return reply(status_of(answer.outcome));
+    }
+    Told told;
+    self->write_header(*told.mutable_header(), answer, applied->revision);
+    reply(std::move(told));
+  });
 }
 
 }  // namespace
 
+// A bare put is the one of /v1, which costs every server less than a transaction. But only a
+// transaction makes a store begin the history that etcd's clients expect.
 void answer_put(EtcdStore& store,
                 const pb::PutRequest& asked,
                 const EtcdReply<pb::PutResponse>& reply) {
   std::vector<Operation> operations;
   if (EtcdFlaw flaw = add_operation(operations, asked, store.options())) {
     return reply(*std::move(flaw));
+  }
+  auto* pair = std::get_if<KeyValue>(&operations.front());
+  if (pair != nullptr && pair->lease == LeaseId{} && store.options().newest->counts) {
+    PutRequest put;
+    put.pairs.push_back(std::move(*pair));
+    return apply(store, std::move(put), reply);
   }
   pb::PutRequest rest;  // what the answer depends on
   rest.set_prev_kv(asked.prev_kv());
@@ -59,34 +87,22 @@ void answer_transaction(EtcdStore& store,
   if (EtcdFlaw flaw = add_transaction(transaction, asked, store.options())) {
     return reply(*std::move(flaw));
   }
-  decide<pb::TxnResponse>(
-      store,
-      std::move(transaction),
-      reply,
-      [asked, reply](pb::TxnResponse told, const Decided& decided) {
-        if (write_result(told, asked, decided.decision, decided.revision)) {
-          return reply(std::move(told));
-        }
-        reply(GrpcStatus{GrpcCode::resource_exhausted,
-                         "graftd: the transaction was carried out, but what it read is larger than "
-                         "4 MiB, or forgotten; read large ranges by themselves"});
-      });
+  decide<pb::TxnResponse>(store,
+                          std::move(transaction),
+                          reply,
+                          [asked, reply](pb::TxnResponse told, const Decided& decided) {
+                            if (write_result(told, asked, decided.decision, decided.revision)) {
+                              return reply(std::move(told));
+                            }
+                            reply(read_too_much());
+                          });
 }
 
 void answer_compaction(EtcdStore& store,
                        const pb::CompactionRequest& asked,
                        const EtcdReply<pb::CompactionResponse>& reply) {
   const auto to = static_cast<std::uint64_t>(std::max<std::int64_t>(asked.revision(), 0));
-  store.ask(CompactRequest{Revision{to}},
-            [self = store.shared_from_this(), reply](const Answer& answer) {
-              const auto* applied = std::get_if<Applied>(&answer.outcome);
-              if (applied == nullptr) {
-                return reply(status_of(answer.outcome));
-              }
-              pb::CompactionResponse told;
-              self->write_header(*told.mutable_header(), answer, applied->revision);
-              reply(std::move(told));
-            });
+  apply(store, CompactRequest{Revision{to}}, reply);
 }
 
 }  // namespace graftd

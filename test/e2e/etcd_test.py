@@ -1,5 +1,6 @@
 """What people have for etcd, run on graftd: recorded exchanges, a real etcd beside it, etcdctl."""
 
+import base64
 import json
 import os
 import shutil
@@ -18,6 +19,10 @@ import pair  # noqa: E402
 ORACLE = os.path.join(REPOSITORY, "..", "shared", "oracles", "etcd")
 
 ETCDCTL_ENVIRONMENT = {**os.environ, "ETCDCTL_API": "3"}
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
 
 
 class Etcd:
@@ -72,6 +77,20 @@ class SpokenTo(unittest.TestCase):
         differences = pair.compare(etcd.port, self.cluster.nodes[1].http_port, 3000, 1,
                                    found.append)
         self.assertEqual(differences, 0, "\n".join(found[:5]))
+
+    def test_who_reads_too_much_beside_a_write_is_told_so_also_by_a_follower(self):
+        leader = self.cluster.wait_leader()
+        follower = next(node for node in self.cluster.nodes if node is not leader)
+        for number in range(6):
+            self.assertEqual(leader.ask("PUT", f"/v1/kv/k{number}", bytes(900_000)).status, 200)
+        one, every = {"key": encoded("k0")}, {"key": encoded("k"), "range_end": encoded("l")}
+        put = {"request_put": {"key": encoded("z"), "value": encoded("done")}}
+        for path, body in (("txn", {"success": [{"request_range": one}] * 100 + [put]}),
+                           ("deleterange", {**every, "prev_kv": True})):
+            answer = follower.ask("POST", "/v3/kv/" + path, json.dumps(body))
+            self.assertIn("was carried out, but what it read is larger", answer.json()["message"])
+        self.assertEqual(follower.get("z").json(), {"z": "done"})
+        self.assertEqual(follower.ask("GET", "/v1/kv/k5").status, 404)
 
     def etcdctl_words(self, *words, endpoints=None):
         if shutil.which("etcdctl") is None:
