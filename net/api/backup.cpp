@@ -13,6 +13,7 @@ constexpr std::uint64_t piece_bytes = 256 << 10;
 // A key that was written since the backup began is followed back, write by write.
 constexpr std::uint64_t piece_keys_max = 500;
 constexpr Duration patience = std::chrono::seconds(10);
+constexpr Duration patience_with_leader = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -25,7 +26,22 @@ void BackupPieces::begin(Begun done) {
   done_ = std::move(done);
   WatchRequest watch{.keys = {}};
   watch.at_once = true;
-  ask_for(watch, &BackupPieces::ask_for_cluster);
+  ask_for(watch, &BackupPieces::ask_leader);
+}
+
+// A follower tells of a write before it has applied it. Without a leader, what this member has is
+// the best backup that there is.
+void BackupPieces::ask_leader(const Watched& now) {
+  const ListRequest nothing{.keys = only(""), .extent = Extent::count};
+  ask_(nothing, patience_with_leader, [self = shared_from_this(), now](const Answer& answer) {
+    const auto* listed = std::get_if<Listed>(&answer.outcome);
+    if (listed == nullptr || listed->revision <= answer.revision) {
+      return self->ask_for_cluster(now);
+    }
+    self->at_least_ = listed->revision;
+    const WatchRequest last{.keys = {}, .from = listed->revision};
+    self->ask_(last, patience, [self, now](const Answer&) { self->ask_for_cluster(now); });
+  });
 }
 
 // Goes on with the wanted outcome, and ends with any other.
@@ -50,6 +66,10 @@ void BackupPieces::ask_for_leases(const StatusReport& status) {
 }
 
 void BackupPieces::begin_with(const LeasesReport& report) {
+  if (report.revision < at_least_) {
+    const Refused behind{ErrorCode::unavailable, "this member lags behind; ask another one"};
+    return std::exchange(done_, nullptr)(Answer{.outcome = behind});
+  }
   head_.revision = report.revision;
   for (const LeaseReport& lease : report.leases) {
     head_.leases.emplace_back(lease.id, lease.time);

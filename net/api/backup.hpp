@@ -39,12 +39,14 @@ class BackupPieces : public std::enable_shared_from_this<BackupPieces> {
  private:
   template <class Wanted>
   void ask_for(Request request, void (BackupPieces::*go_on)(const Wanted&));
+  void ask_leader(const Watched& now);
   void ask_for_cluster(const Watched& now);
   void ask_for_leases(const StatusReport& status);
   void begin_with(const LeasesReport& report);
 
   AskReplica ask_;
   Begun done_;
+  Revision at_least_;  // that the leader had when it was asked for
   BackupHead head_;
   BackupWriter writer_;
   std::uint64_t piece_keys_ = 16;       // then as many as are large enough

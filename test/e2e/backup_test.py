@@ -49,6 +49,17 @@ class Backups(unittest.TestCase):
         self.assertEqual(node.status()["revision"], revision)
         self.assertEqual(len(node.ask("GET", "/v1/leases").json()["leases"]), 1)
 
+    def test_that_of_a_follower_has_what_was_just_written_and_needs_no_leader(self):
+        leader = self.cluster.wait_leader()
+        follower, other = (node for node in self.cluster.nodes if node is not leader)
+        for number in range(20):
+            mark = f"mark-{number:02}".encode()
+            self.assertEqual(follower.ask("PUT", "/v1/kv/k", mark).status, 200)
+            self.assertIn(mark, follower.ask("GET", "/v1/snapshot").body)
+        leader.kill()
+        other.kill()
+        self.assertIn(mark, follower.ask("GET", "/v1/snapshot").body)
+
     def test_the_new_cluster_is_another_one_and_takes_members(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
