@@ -39,10 +39,15 @@ std::span<const KeyEvent> first_of(const std::vector<KeyEvent>& events) {
   return {events.data(), std::min(events.size(), keys_told_max)};
 }
 
+// The empty key, which no client can name, holds the users and the hashes of their secrets.
+std::string shown_of(std::string_view key, const std::string& value) {
+  return key.empty() ? "" : value.substr(0, value_told_max);
+}
+
 event::KeyWritten written(const KeyEvent& event) {
   event::KeyWritten key{.key = event.key};
   if (event.now) {
-    key.value = event.now->value.substr(0, value_told_max);
+    key.value = shown_of(event.key, event.now->value);
     key.value_bytes = event.now->value.size();
     key.lease = event.now->counts.lease;
   } else {
@@ -135,7 +140,8 @@ void Replica::State::record_answer(Turn& turn,
                  [&](const Found& it) {
                    told.status = "ok";
                    told.index = {it.revision.value};
-                   told.value = it.value.substr(0, value_told_max);
+                   const auto* get = std::get_if<GetRequest>(&request.request);
+                   told.value = get != nullptr ? shown_of(get->key, it.value) : "";
                  },
                  [&](const Decided& it) {
                    told.status = it.decision.held ? "ok" : "else";
