@@ -128,7 +128,7 @@ constexpr std::array routes = {
     Route{"GET", "/v1/snapshot", Need::admin, ApiRoute::backup, read_backup},
     Route{"POST", "/v1/leases", Need::keys, ApiRoute::grant_lease, read_grant, "ttl id", false},
     Route{"GET", "/v1/leases", Need::observe, ApiRoute::leases, read_leases},
-    Route{"GET", "/v1/leases/*", Need::keys, ApiRoute::lease, read_leases},
+    Route{"GET", "/v1/leases/*", Need::keys, ApiRoute::lease, read_lease},
     Route{"DELETE", "/v1/leases/*", Need::keys, ApiRoute::end_lease, read_end_lease},
     Route{"POST", "/v1/leases/*", Need::keys, ApiRoute::renew_lease, read_renewal, {}, false},
     Route{"POST", "/join", Need::join, ApiRoute::join, read_join_body},

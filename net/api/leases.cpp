@@ -53,10 +53,9 @@ Reading read_grant(const Asked& asked) {
   return in_session(asked, std::move(request));
 }
 
-Reading read_leases(const Asked& asked) {
-  if (asked.rest.empty()) {
-    return LeasesRequest{};
-  }
+Reading read_leases(const Asked& /*asked*/) { return LeasesRequest{}; }
+
+Reading read_lease(const Asked& asked) {
   const std::optional<LeaseId> id = read_id(asked.rest);
   return id ? Reading(LeasesRequest{*id}) : bad_request(id_wanted);
 }

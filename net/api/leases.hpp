@@ -9,6 +9,7 @@ namespace graftd {
 
 Reading read_grant(const Asked& asked);
 Reading read_leases(const Asked& asked);
+Reading read_lease(const Asked& asked);
 Reading read_end_lease(const Asked& asked);
 Reading read_renewal(const Asked& asked);
 
