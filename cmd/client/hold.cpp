@@ -241,8 +241,11 @@ class Holder {
     const auto* response = std::get_if<HttpResponse>(&answer);
     is_lost_ = response != nullptr && response->status == status_not_found;
     if (response == nullptr || !is_success(*response)) {
+      const bool is_refused = response != nullptr && response->status / 100 == 4;
+      why_not_renewed_ = is_refused ? error_message(*response) : "";
       return false;
     }
+    why_not_renewed_.clear();
     ends_ = asked + time_;
     return true;
   }
@@ -262,6 +265,9 @@ class Holder {
       const std::optional<int> exit_code = program.wait(is_lost_ ? time_ : left);
       if (exit_code) {
         const bool was_ended = is_lost_ || awake_or_asleep() >= ends_ - time_ / 3;
+        if (was_ended && !why_not_renewed_.empty()) {
+          run_.streams.err << "graftd client: " << why_not_renewed_ << "\n";
+        }
         return was_ended ? std::nullopt : exit_code;
       }
       if (signal_seen != 0) {
@@ -293,6 +299,7 @@ class Holder {
   std::string key_;
   Instant ends_;  // our lease, at the earliest
   bool is_lost_ = false;
+  std::string why_not_renewed_;  // as the cluster said it
 };
 
 void expect_name_and_program(const ClientRun& run, const std::string& verb) {
@@ -322,7 +329,7 @@ int hold_lock(ClientRun& run) {
   const std::optional<int> exit_code = hold(run, false);
   if (!exit_code) {
     run.streams.err << "graftd client: lost " << run.operands.front()
-                    << ": the cluster did not answer in time, so the program was ended before "
+                    << ": its lease could not be renewed, so the program was ended before "
                        "anybody else could hold it\n";
   }
   return exit_code.value_or(client_exit_negative);
