@@ -62,6 +62,10 @@ void NodeProcess::State::report_statistics() {
   look_for_better_cluster();
   begin_anew_if_overruled(status);
   correct_own_address(status);
+  if (status.caught_up) {
+    follow_roster();
+    front.warden().note_caught_up();
+  }
   warn_if_open(status);
   service.look(status);
   news->look(look_of(status, told, now), now);

@@ -64,6 +64,7 @@ void Gate::confirm(Instant deadline, TakeAdmission done) {
     } else if (!std::holds_alternative<Missing>(answer.outcome)) {
       return done(Refused{ErrorCode::no_quorum, "no leader has told in time who may do what"});
     }
+    warden_.note_caught_up();
     confirmed_ = std::max(asked, confirmed_.value_or(asked));
     done(std::nullopt);
   };

@@ -81,8 +81,6 @@ class Gate {
   // It sees to it that this stays so while it is asked.
   bool is_confirmed();
 
-  bool was_ever_confirmed() const { return confirmed_.has_value(); }
-
   // Reads it by the leader; or tells why that cannot be.
   void confirm(Instant deadline, TakeAdmission done);
   // The same for somebody who is not known, and may be in a roster that is on its way here.

@@ -1,6 +1,7 @@
 #include "net/access/visit.hpp"
 
 #include "core/characters.hpp"
+#include "core/overloaded.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -45,6 +46,23 @@ Refused may_not(const std::string& user, const std::string& what) {
           user + " may not " + what + "; an administrator can give a role that may"};
 }
 
+// What the route alone does not tell the audit. Empty: nothing.
+std::string act_of(const Request& request) {
+  return std::visit(
+      overloaded{
+          [](const JoinRequest& it) { return "have " + it.id.text + " at " + it.raft_address; },
+          [](const RemoveRequest& it) { return "remove " + it.id.text; },
+          [](const PromoteRequest& it) { return "make " + it.id.text + " a voter"; },
+          [](const TransferRequest& it) {
+            return "let " + (it.to ? it.to->text : "another member") + " lead";
+          },
+          [](const CompactRequest& it) {
+            return "compact up to " + (it.to ? std::to_string(it.to->value) : "now");
+          },
+          [](const auto&) { return std::string(); }},
+      request);
+}
+
 Answer answer_with(Outcome outcome) { return {.outcome = std::move(outcome)}; }
 
 }  // namespace
@@ -67,18 +85,27 @@ void Visit::admit(TakeAdmission done) {
   if (need_ == Need::nothing || is_member()) {
     return conclude(done);
   }
-  const RosterInForce& in_force = gate_.in_force();
-  // What a node has applied when it starts may be from before the roster was closed.
-  const bool may_be_closed = !in_force.roster.closed && !gate_.was_ever_confirmed() &&
-                             gate_.warden().encryption() == Encryption::required &&
-                             !(is_certified() && need_ == Need::observe);
-  const bool may_be_new = in_force.roster.closed && !token_id_.empty() && find_token() == nullptr;
-  if (!may_be_closed && !may_be_new) {
+  const bool may_be_new =
+      gate_.in_force().roster.closed && !token_id_.empty() && find_token() == nullptr;
+  if (!may_be_outdated() && !may_be_new) {
     return try_token(done);
   }
   gate_.search([self = shared_from_this(), done = std::move(done)](const Admission& failure) {
     failure ? done(failure) : self->try_token(done);
   });
+}
+
+// What a node has applied when it starts may be from before the roster was closed, or a token was
+// revoked. How the node is, people have to see even so: that is when they look.
+bool Visit::may_be_outdated() {
+  if (gate_.warden().has_caught_up()) {
+    return false;
+  }
+  if (gate_.in_force().roster.closed) {
+    return need_ != Need::observe && need_ != Need::user;
+  }
+  return gate_.warden().encryption() == Encryption::required &&
+         !(is_certified() && need_ == Need::observe);
 }
 
 void Visit::try_token(const TakeAdmission& done) {
@@ -147,6 +174,11 @@ Admission Visit::judge() {
 
 Admission Visit::judge_user(const RosterInForce& in_force) const {
   const auto rights = in_force.rights.find(user_);
+  if (rights == in_force.rights.end() && !has_token() && visitor_.certified->member) {
+    return Refused{ErrorCode::forbidden,
+                   "the certificate is that of the member " + user_ +
+                       ", which may only look and join; give -certs the folder of a client"};
+  }
   if (rights == in_force.rights.end()) {
     return Refused{ErrorCode::forbidden,
                    "the certificate is that of " + user_ +
@@ -210,6 +242,17 @@ void Visit::judge_request(Asking&& asking) {
   KeyReach reach = reach_of(asking.request);
   if (Admission refusal = judge_keys(reach)) {
     return gate_.answer(refuse(*std::move(refusal)), std::move(asking.done));
+  }
+  // Sessions are few and common to all, and what only reads may be carried out twice.
+  auto* transaction = std::get_if<TransactionRequest>(&asking.request);
+  if (const Rights* rights = transaction != nullptr ? limited_rights() : nullptr;
+      rights != nullptr && std::ranges::none_of(rights->grants, &KeyGrant::write)) {
+    transaction->session.reset();
+  }
+  if (is_administrative(need_) && !gate_.stands_open()) {
+    if (const std::string act = act_of(asking.request); !act.empty()) {
+      audit("asks to " + act);
+    }
   }
   judge_leases(std::move(asking), std::move(reach));
 }

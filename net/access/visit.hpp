@@ -71,6 +71,7 @@ class Visit : public std::enable_shared_from_this<Visit> {
     TakeAnswer done;
   };
 
+  bool may_be_outdated();
   void try_token(const TakeAdmission& done);
   void conclude(const TakeAdmission& done);
   const AccessToken* find_token();

@@ -61,6 +61,12 @@ class Warden {
 
   std::shared_ptr<const RosterInForce> in_force() const;
 
+  // A node starts with the roster of its last snapshot, and applies the later ones when it hears of
+  // a leader. From then on it knows at least what it knew before.
+  void note_caught_up() { has_caught_up_ = true; }
+
+  bool has_caught_up() const { return has_caught_up_; }
+
   // Anybody can make a node try a password, so that must not keep others waiting.
   enum class Urgency : std::uint8_t { token, password };
 
@@ -78,6 +84,7 @@ class Warden {
   const std::function<void(const Audit&)> tell_;
   std::function<void()> changed_ = [] {};
   std::atomic<std::uint64_t> revision_ = 0;
+  std::atomic<bool> has_caught_up_ = false;
 
   mutable std::mutex mutex_;
   std::shared_ptr<const RosterInForce> in_force_ = std::make_shared<RosterInForce>();

@@ -180,8 +180,11 @@ Visitor visitor_of(const HttpRequest& request) {
 
 std::string audit_text_of(const HttpRequest& request) {
   constexpr std::size_t path_bytes_max = 200;
-  const bool names_token = request.path.starts_with("/v1/tokens/");
-  const std::size_t end = names_token ? request.path.find_first_of(".%") : path_bytes_max;
+  // A whole token is easily given for its id, or for the name of a user.
+  const bool is_of_roster = std::ranges::any_of(
+      std::array{"/v1/tokens/", "/v1/users/", "/v1/roles/"},
+      [&](const char* beginning) { return request.path.starts_with(beginning); });
+  const std::size_t end = is_of_roster ? request.path.find_first_of(".%") : path_bytes_max;
   return (request.method + " ").append(request.path, 0, std::min(end, path_bytes_max));
 }
 

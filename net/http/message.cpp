@@ -129,6 +129,7 @@ std::string_view reason_phrase(unsigned status) {
       Phrase{206, "Partial Content"},
       Phrase{301, "Moved Permanently"},
       Phrase{302, "Found"},
+      Phrase{303, "See Other"},
       Phrase{304, "Not Modified"},
       Phrase{307, "Temporary Redirect"},
       Phrase{308, "Permanent Redirect"},

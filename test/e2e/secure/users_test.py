@@ -69,6 +69,25 @@ class Users(unittest.TestCase):
             run_graftd("restore", "-id", restored.id, backup, restored.directory).check_returncode()
             is_closed(restored.start())
 
+    def test_no_restart_without_a_majority_revives_a_revoked_token(self):
+        with Cluster(2, secure=True) as cluster:
+            first, second = cluster.nodes
+            first.start("-snapshot-threshold", "1", "-snapshot-interval", "100ms")
+            token = close(cluster)
+            index = first.status()["commit"]
+            wait_until("a snapshot", lambda: first.status()["snapshot"] >= index)
+            first.terminate()
+            first.start()
+            second.start("-join", f"127.0.0.1:{first.http_port}")
+            cluster.wait_voters(2)
+            do(cluster, "token revoke " + token)
+            cluster.wait_caught_up()
+            second.kill()
+            first.kill()
+            first.start()
+            wait_until("its snapshot", lambda: (first.status() or {}).get("applied"))
+            self.assertEqual(status_of(first, token, "GET", "/v1/kv/shop/a?level=local"), 503)
+
     def test_the_audit_tells_all_and_no_secret_is_kept(self):
         with Cluster(1, (*EVENTS, "-trace", "full"), secure=True) as cluster:
             node, token = cluster.start().nodes[0], close(cluster)
@@ -84,6 +103,8 @@ class Users(unittest.TestCase):
             self.assertEqual(person("lock", "shop/door", "--", "true"), 0)
             self.assertEqual((person("logout"), person("get", "shop/a")), (0, 1))
             self.assertEqual(status_of(node, token, Origin="https://evil.example"), 403)
+            self.assertEqual(status_of(node, token, "GET", "/v1/leases/"), 400)  # not all of them
+            self.assertNotEqual(node.ask("DELETE", "/v1/users/" + token).status, 200)
             self.assertEqual(node.ask("DELETE", "/v1/tokens/" + token).status, 200)
             self.assertEqual(request(node.http_port, "GET", "/v1/status").status, 400)
             self.assertEqual(node.ask("DELETE", "/v1/users/admin").status, 409)
@@ -95,6 +116,7 @@ class Users(unittest.TestCase):
                          r"refused a stranger from .*: a request: it is of a page of another site",
                          r"allowed admin .*: removed token " + token.split(".")[0]):
                 self.assertRegex(node.errors(), line)
+            self.assertNotIn("scrypt", pathlib.Path(node.log_path("out")).read_text())
             events = map(json.loads, pathlib.Path(node.log_path("out")).read_text().splitlines())
             self.assertEqual(sum(event.get("mod") == "audit" for event in events), node.errors().count("audit: "))
             for file in filter(pathlib.Path.is_file, pathlib.Path(cluster.directory).rglob("*")):

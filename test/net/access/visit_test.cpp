@@ -83,6 +83,32 @@ TEST_CASE_FIXTURE(Shop, "a node that has just started does not take a closed clu
   CHECK(is(ask({}, GetRequest{"a", ReadLevel::local}), ErrorCode::unauthenticated));
 }
 
+TEST_CASE_FIXTURE(Shop, "no restart revives a token that was revoked after the last snapshot") {
+  warden.adopt(Revision{1}, encode_roster(visited_shop()));
+  Roster roster = visited_shop();
+  roster.tokens.clear();
+  decide_elsewhere(roster);
+  CHECK(is(ask(bearing("1.secret"), GetRequest{"shop/a", ReadLevel::local}),
+           ErrorCode::unauthenticated));
+}
+
+TEST_CASE_FIXTURE(Shop, "who may write nothing takes no session from those who may") {
+  Roster roster = visited_shop();
+  roster.roles["shop"].grants = {{beginning_with("shop/"), true}};
+  decide_elsewhere(roster);
+  const auto reading = [](const char* key) {
+    return TransactionRequest{{.then = {ReadKeys{only(key)}}}, SessionKey{"mine", 1}};
+  };
+  CHECK(is_done(ask(named("till"), reading("shop/a"))));
+  CHECK(is_done(ask(named("ann"), reading("b"))));
+  CHECK(is(ask(named("ann"), reading("c")), ErrorCode::conflict));  // hers was opened
+}
+
+TEST_CASE_FIXTURE(Shop, "the audit tells what an administrator asks of which member") {
+  ask(named("ann"), RemoveRequest{{"n7"}}, Need::admin);
+  CHECK(audits.back().what == "asks to remove n7");
+}
+
 TEST_CASE_FIXTURE(Shop, "a node that has missed a revocation writes nothing for that token") {
   CHECK(is_done(ask(bearing("1.secret"), DeleteRequest{"shop/a"})));
   Roster roster = visited_shop();
