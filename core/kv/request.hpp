@@ -244,9 +244,10 @@ struct StatusReport {
   Index log_first;                  // the entries before it are compacted
   std::uint64_t log_bytes = 0;
   std::uint64_t keys = 0;
-  std::optional<Counting> counting;  // nothing: the store has no history yet
-  std::uint64_t waiting = 0;         // client requests without an answer yet
-  std::uint64_t watches = 0;         // that wait for something to happen
+  std::optional<Counting> counting;   // nothing: the store has no history yet
+  std::uint64_t history_percent = 0;  // of the size at which it is forgotten, however young
+  std::uint64_t waiting = 0;          // client requests without an answer yet
+  std::uint64_t watches = 0;          // that wait for something to happen
   std::uint64_t leases = 0;
   std::uint64_t waiting_bytes = 0;
   std::uint64_t uncommitted_bytes = 0;  // appended, and not known to be committed

@@ -112,6 +112,13 @@ Outcome Replica::State::read_list(const ListRequest& list) const {
                 list.at == Revision{} ? now.revision : list.at};
 }
 
+std::uint64_t Replica::State::history_percent() const {
+  const History* history = values.history();
+  return history == nullptr ? 0
+                            : history->bytes() * (100 / room_for) /
+                                  std::max<std::uint64_t>(options.history_bytes_max, 1);
+}
+
 // A leader's work, one step at a time.
 void Replica::State::pursue_compaction(Turn& turn) {
   History* history = values.history();

@@ -307,6 +307,7 @@ StatusReport Replica::State::status_report(Instant now) const {
   } else if (leader_contact) {
     report.leader_contact_ms = (now - *leader_contact).count() / 1000;
   }
+  report.history_percent = history_percent();
   report.disk_space = raft.disk_space();
   const std::optional<Index> lately = raft.leads() ? raft.commit() : raft.leader_committed_lately();
   report.committed_lately = lately.value_or(Index{});

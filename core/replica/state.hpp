@@ -178,6 +178,7 @@ struct Replica::State {
   void propose_compaction(Turn& turn, Ticket ticket, const CompactRequest& it);
   Counting counted_so_far() const;
   Outcome read_list(const ListRequest& list) const;
+  std::uint64_t history_percent() const;
   void pursue_compaction(Turn& turn);
 
   // watches.cpp

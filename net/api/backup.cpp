@@ -9,13 +9,26 @@ namespace graftd {
 namespace {
 
 // Who reads and writes meanwhile waits for no more than one of them to be put together.
-constexpr std::uint64_t piece_bytes = 256 << 10;
+constexpr std::uint64_t piece_bytes = 64 << 10;
 // A key that was written since the backup began is followed back, write by write.
 constexpr std::uint64_t piece_keys_max = 500;
 constexpr Duration patience = std::chrono::seconds(10);
 constexpr Duration patience_with_leader = std::chrono::seconds(2);
 
 }  // namespace
+
+// When a quarter of what it can afford is gone.
+bool BackupPace::allows_rest(const StatusReport& now) {
+  const std::uint64_t compacted = now.counting.value_or(Counting{}).compacted.value;
+  const std::uint64_t older = begin_.revision.value - begin_.compacted.value;
+  if (now.history_percent >= history_percent_ + 25 ||
+      compacted > begin_.compacted.value + older / 4) {
+    rests_left_ = {};
+  }
+  const bool allows = rests_left_ >= rest;
+  rests_left_ -= allows ? rest : Duration{};
+  return allows;
+}
 
 BackupPieces::BackupPieces(AskReplica ask, std::int64_t time_us) : ask_(std::move(ask)) {
   head_.time_us = time_us;
@@ -62,6 +75,7 @@ void BackupPieces::ask_for_cluster(const Watched& /*now*/) {
 
 void BackupPieces::ask_for_leases(const StatusReport& status) {
   head_.cluster = status.cluster;
+  pace_.emplace(status);
   ask_for(LeasesRequest{.lease = {}, .level = ReadLevel::local}, &BackupPieces::begin_with);
 }
 
@@ -71,13 +85,29 @@ void BackupPieces::begin_with(const LeasesReport& report) {
     return std::exchange(done_, nullptr)(Answer{.outcome = behind});
   }
   head_.revision = report.revision;
+  seen_ = report.revision;
   for (const LeaseReport& lease : report.leases) {
     head_.leases.emplace_back(lease.id, lease.time);
   }
   std::exchange(done_, nullptr)(writer_.begin(head_));
 }
 
+// The replica has the clock: a rest is a watch of no keys, which is answered when its time is up.
 void BackupPieces::next(Take take) {
+  if (!others_write_) {
+    return read_piece(std::move(take));
+  }
+  ask_(StatusRequest{}, patience, [self = shared_from_this(), take](const Answer& answer) {
+    const auto* status = std::get_if<StatusReport>(&answer.outcome);
+    if (status == nullptr || !self->pace_->allows_rest(*status)) {
+      return self->read_piece(take);
+    }
+    const WatchRequest nothing{.keys = {.from = "", .to = ""}, .from = answer.revision.next()};
+    self->ask_(nothing, BackupPace::rest, [self, take](const Answer&) { self->read_piece(take); });
+  });
+}
+
+void BackupPieces::read_piece(Take take) {
   ListRequest list{.keys = rest_, .keys_max = piece_keys_, .at = head_.revision};
   list.level = ReadLevel::local;
   ask_(std::move(list),
@@ -87,6 +117,7 @@ void BackupPieces::next(Take take) {
          if (listed == nullptr) {
            return take(std::nullopt);
          }
+         self->others_write_ = std::exchange(self->seen_, answer.revision) != answer.revision;
          const std::vector<Cell>& cells = listed->listing.cells;
          HttpPiece piece{.bytes = cells.empty() ? "" : self->writer_.add(cells)};
          self->piece_keys_ = std::clamp<std::uint64_t>(
