@@ -15,12 +15,11 @@ from clusters import PROGRAM, Graftd, ask
 from loads import bench, bench_command, fill, no_errors, wrk
 
 
-def loop_percent(cluster, work):
-    """The part of a core that the leader's loop takes meanwhile."""
-    leader = cluster.leader()
-    before, begin = cluster.loop_cpu_s(leader), time.monotonic()
+def loop_percent(cluster, node, work):
+    """The part of a core that a node's loop takes meanwhile."""
+    before, begin = cluster.loop_cpu_s(node), time.monotonic()
     work()
-    return (cluster.loop_cpu_s(leader) - before) / (time.monotonic() - begin) * 100
+    return (cluster.loop_cpu_s(node) - before) / (time.monotonic() - begin) * 100
 
 
 def open_watch(cluster, node, key):
@@ -35,17 +34,25 @@ def watches(table, options):
     count = 10_000
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
-    with Graftd(PROGRAM) as cluster, contextlib.ExitStack() as stack:
+    with Graftd(PROGRAM) as cluster:
         leader = cluster.leader()
-        opened = [stack.enter_context(open_watch(cluster, leader, f"bench-{number}"))
-                  for number in range(count)]
-        percent = loop_percent(cluster, lambda: no_errors(bench(
-            cluster, [cluster.endpoint(leader)], "-connections", 64, "-rate", count, "-keys", count,
-            "-count", count * options.seconds, "-distribution", "sequential")))
-        told = sum(watch.recv(1 << 16).count(b"data:") for watch in opened)
-    table.add("10,000 watches, each told once a second: the leader's loop", percent, unit=" %")
-    table.add("of those writes were told", told / count / options.seconds * 100, unit=" %",
-              digits=1)
+
+        def write_each_once_a_second():
+            no_errors(bench(cluster, [cluster.endpoint(leader)], "-connections", 64, "-rate", count,
+                            "-keys", count, "-count", count * options.seconds,
+                            "-distribution", "sequential"))
+
+        table.add("10,000 writes a second that nobody watches: the leader's loop",
+                  loop_percent(cluster, leader, write_each_once_a_second), unit=" %")
+        for name, node in (("the leader", leader), ("a follower", cluster.followers()[0])):
+            with contextlib.ExitStack() as stack:
+                opened = [stack.enter_context(open_watch(cluster, node, f"bench-{number}"))
+                          for number in range(count)]
+                percent = loop_percent(cluster, node, write_each_once_a_second)
+                told = sum(watch.recv(1 << 16).count(b"data:") for watch in opened)
+            table.add(f"10,000 watches of them at {name}: its loop", percent, unit=" %")
+            table.add("of those writes were told", told / count / options.seconds * 100, unit=" %",
+                      digits=1)
 
 
 def leases(table, options):
@@ -56,7 +63,8 @@ def leases(table, options):
         while len(ask(url, timeout=20)["leases"]) < 100_000:
             wrk(url + "?ttl=1h", "-c64", "-d1", "-s", script.name)
         table.add("100,000 leases or more, idle: the leader's loop",
-                  loop_percent(cluster, lambda: time.sleep(options.seconds)), unit=" %", digits=1)
+                  loop_percent(cluster, cluster.leader(), lambda: time.sleep(options.seconds)),
+                  unit=" %", digits=1)
 
 
 def save(cluster, path):
