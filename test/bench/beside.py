@@ -2,6 +2,7 @@
 rounds are many and short, each gives a ratio of its own, and who begins one changes."""
 
 import contextlib
+import math
 import os
 import statistics
 
@@ -28,8 +29,13 @@ def rates_in_turn(clusters, options, kind, *flags):
     return list(rates.values())
 
 
+def ratio_of(one, other):
+    """A disk can stall for a whole round."""
+    return one / other if other else math.inf if one else 1.0
+
+
 def ratio_text(ours, theirs):
-    ratios = sorted(one / other for one, other in zip(ours, theirs))
+    ratios = sorted(map(ratio_of, ours, theirs))
     quarter = len(ratios) // 4
     return f"{statistics.median(ratios):.3f} ({ratios[quarter]:.2f}-{ratios[-1 - quarter]:.2f})"
 
