@@ -83,7 +83,7 @@ GrpcOpen answer_etcd_calls(std::shared_ptr<EtcdStore> store) {
           return unknown_method(head.method);
         }
         auto call = open_call(*method, store, {head.remote, head.certified, head.authorization});
-        return GrpcAnswerer{std::make_shared<BinaryCall>(*method, std::move(call)),
+        return GrpcAnswerer{std::make_unique<BinaryCall>(*method, std::move(call)),
                             method->streams || method->waits};
       };
 }

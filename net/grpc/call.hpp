@@ -65,7 +65,7 @@ struct GrpcHead {
 };
 
 struct GrpcAnswerer {
-  std::shared_ptr<GrpcCall> call;
+  std::unique_ptr<GrpcCall> call;
   // May hear, or be answered by, more than one message, or take any time: others do not wait for
   // it.
   bool streams = false;

@@ -10,12 +10,37 @@
 
 namespace graftd {
 
+namespace {
+
+// The end of a call as header fields, which refer to this. Most ends have no message.
+class StatusFields {
+ public:
+  explicit StatusFields(const GrpcStatus& status)
+      : code_(std::to_string(static_cast<int>(status.code))),
+        message_(encode_grpc_message(status.message)) {}
+
+  StatusFields(const StatusFields&) = delete;
+  StatusFields& operator=(const StatusFields&) = delete;
+
+  std::span<const nghttp2_nv> fields() const {
+    return {fields_.data(), message_.empty() ? 1U : 2U};
+  }
+
+ private:
+  const std::string code_;
+  const std::string message_;
+  const std::array<nghttp2_nv, 2> fields_ = {http2_field("grpc-status", code_),
+                                             http2_field("grpc-message", message_)};
+};
+
+}  // namespace
+
 void GrpcConnection::on_head(std::int32_t id) {
-  const auto stream = find(id);
+  GrpcStream* const stream = find(id);
   if (stream == nullptr) {
     return;
   }
-  std::optional<GrpcHead> head = stream->reader.head();
+  std::optional<GrpcHead> head = std::move(stream->reader).head();
   if (!head) {
     const std::array fields = {http2_field(":status", "415"), http2_field("content-length", "0")};
     nghttp2_submit_response(session_, id, fields.data(), fields.size(), nullptr);
@@ -29,36 +54,36 @@ void GrpcConnection::on_head(std::int32_t id) {
   }
   stream->answerer = std::move(std::get<GrpcAnswerer>(opened));
   if (stream->answerer.streams) {
-    ask_for_next(stream);
+    ask_for_next(*stream);
   }
 }
 
 void GrpcConnection::on_data(std::int32_t id, std::string_view bytes) {
-  const auto stream = find(id);
+  GrpcStream* const stream = find(id);
   if (stream == nullptr || stream->answerer.call == nullptr || stream->ended) {
     return;  // nobody listens any more
   }
   unheard_ -= stream->heard.size();
   stream->heard.add(bytes);
-  hear(stream);
+  hear(*stream);
   unheard_ += stream->heard.size();
 }
 
-void GrpcConnection::hear(const std::shared_ptr<GrpcStream>& stream) {
-  while (!stream->ended) {
-    auto next = stream->heard.next(limits_.message_bytes_max);
+void GrpcConnection::hear(GrpcStream& stream) {
+  while (!stream.ended) {
+    auto next = stream.heard.next(limits_.message_bytes_max);
     if (auto* flaw = std::get_if<GrpcStatus>(&next)) {
-      return end_call(*stream, std::move(*flaw));
+      return end_call(stream, std::move(*flaw));
     }
     auto* message = std::get_if<std::string>(&next);
     if (message == nullptr) {
       return;
     }
-    if (stream->answerer.streams) {
-      stream->answerer.call->hear(*message);
-    } else if (!stream->waiting && !stream->in_work) {
-      stream->waiting = std::move(*message);
-      waiting_.push_back(stream);
+    if (stream.answerer.streams) {
+      stream.answerer.call->hear(*message);
+    } else if (!stream.waiting && !stream.in_work) {
+      stream.waiting = std::move(*message);
+      waiting_.push_back(stream.id);
       begin_waiting();
     }
   }
@@ -70,19 +95,19 @@ bool GrpcConnection::has_room() const {
 
 void GrpcConnection::begin_waiting() {
   while (!ended_ && !waiting_.empty() && has_room()) {
-    const std::shared_ptr<GrpcStream> stream = waiting_.front().lock();
+    GrpcStream* const stream = find(waiting_.front());
     waiting_.pop_front();
     if (stream != nullptr && stream->waiting && !stream->ended) {
       ++in_work_;
       stream->in_work = true;
       stream->answerer.call->hear(*std::exchange(stream->waiting, std::nullopt));
-      ask_for_next(stream);
+      ask_for_next(*stream);
     }
   }
 }
 
 void GrpcConnection::on_end(std::int32_t id) {
-  const auto stream = find(id);
+  GrpcStream* const stream = find(id);
   if (stream == nullptr || stream->answerer.call == nullptr || stream->ended) {
     return;
   }
@@ -98,47 +123,50 @@ void GrpcConnection::on_close(std::int32_t id) {
   if (found == streams_.end()) {
     return;
   }
-  const std::shared_ptr<GrpcStream> stream = found->second;
+  std::unique_ptr<GrpcStream> stream = std::move(found->second);
   streams_.erase(found);
   untaken_ -= stream->out.size();
   unheard_ -= stream->heard.size();
   in_work_ -= stream->in_work ? 1U : 0U;
   stream->out.clear();
-  // It may be what called: it goes when that has returned.
-  boost::asio::post(socket_.get_executor(), [stream] {});
+  let_go(std::move(stream));
 }
 
-void GrpcConnection::ask_for_next(const std::shared_ptr<GrpcStream>& stream) {
-  if (stream->awaits_next || stream->ended) {
-    return;
+// Its call may be on the stack: it goes when that has returned.
+void GrpcConnection::let_go(std::unique_ptr<GrpcStream> stream) {
+  if (closed_.empty()) {
+    boost::asio::post(socket_.get_executor(),
+                      [self = shared_from_this()] { std::exchange(self->closed_, {}); });
   }
-  stream->awaits_next = true;
-  stream->answerer.call->next(
-      [self = weak_from_this(), weak = std::weak_ptr(stream)](GrpcNext next) {
-        const auto connection = self.lock();
-        const auto open = weak.lock();
-        if (connection != nullptr && open != nullptr && !connection->ended_) {
-          connection->on_next(open, std::move(next));
-        }
-      });
+  closed_.push_back(std::move(stream));
 }
 
-void GrpcConnection::on_next(const std::shared_ptr<GrpcStream>& stream, GrpcNext next) {
-  if (find(stream->id) != stream) {
+// The connection owns the call, so it is there whenever that gives something.
+void GrpcConnection::ask_for_next(GrpcStream& stream) {
+  if (stream.awaits_next || stream.ended) {
     return;
   }
-  stream->awaits_next = false;
+  stream.awaits_next = true;
+  stream.answerer.call->next([this, id = stream.id](GrpcNext&& next) {
+    if (GrpcStream* const open = ended_ ? nullptr : find(id)) {
+      on_next(*open, std::move(next));
+    }
+  });
+}
+
+void GrpcConnection::on_next(GrpcStream& stream, GrpcNext&& next) {
+  stream.awaits_next = false;
   if (auto* status = std::get_if<GrpcStatus>(&next)) {
-    return end_call(*stream, std::move(*status));
+    return end_call(stream, std::move(*status));
   }
-  stream->out = frame_grpc_message(std::get<std::string>(next));
-  stream->out_taken = 0;
-  untaken_ += stream->out.size();
+  stream.out = frame_grpc_message(std::get<std::string>(next));
+  stream.out_taken = 0;
+  untaken_ += stream.out.size();
   if (untaken_ > limits_.untaken_bytes_max) {
     return end_because("does not take its answers");
   }
-  answer(*stream);
-  note_sent(stream->out.size());
+  answer(stream);
+  note_sent(stream.out.size());
 }
 
 void GrpcConnection::end_call(GrpcStream& stream, GrpcStatus status) {
@@ -150,8 +178,7 @@ void GrpcConnection::end_call(GrpcStream& stream, GrpcStatus status) {
 }
 
 void GrpcConnection::end_streams(const std::string& why) {
-  const Streams all = streams_;
-  for (const auto& [id, stream] : all) {
+  for (const auto& [id, stream] : streams_) {
     if (stream->answerer.streams) {
       end_call(*stream, {GrpcCode::unavailable, why});
     }
@@ -168,15 +195,15 @@ void GrpcConnection::answer(GrpcStream& stream) {
     return;
   }
   stream.has_head = true;
-  const std::string code =
-      std::to_string(static_cast<int>(stream.ended.value_or(GrpcStatus{}).code));
-  const std::string message = encode_grpc_message(stream.ended.value_or(GrpcStatus{}).message);
-  const std::array fields = {http2_field(":status", "200"),
-                             http2_field("content-type", "application/grpc"),
-                             http2_field("grpc-status", code),
-                             http2_field("grpc-message", message)};
+  std::array fields = {http2_field(":status", "200"),
+                       http2_field("content-type", "application/grpc"),
+                       nghttp2_nv{},
+                       nghttp2_nv{}};
   if (stream.ended && stream.out.empty()) {
-    nghttp2_submit_response(session_, stream.id, fields.data(), fields.size(), nullptr);
+    const StatusFields status(*stream.ended);
+    std::ranges::copy(status.fields(), fields.begin() + 2);
+    nghttp2_submit_response(
+        session_, stream.id, fields.data(), 2 + status.fields().size(), nullptr);
     return;
   }
   nghttp2_data_provider source{};
@@ -211,21 +238,16 @@ ssize_t GrpcConnection::fill(GrpcStream& stream,
                              std::span<std::uint8_t> room,
                              std::uint32_t& flags) {
   std::size_t filled = take_out(stream, room);
-  if (stream.out.empty() && !stream.ended) {
-    if (const auto open = find(stream.id)) {
-      ask_for_next(open);
-    }
+  if (stream.out.empty() && !ended_) {
+    ask_for_next(stream);
   }
   if (!stream.out.empty() && filled < room.size()) {
     filled += take_out(stream, room.subspan(filled));
   }
   if (stream.ended && stream.out.empty()) {
-    const std::string code = std::to_string(static_cast<int>(stream.ended->code));
-    const std::string message = encode_grpc_message(stream.ended->message);
-    const std::array fields = {http2_field("grpc-status", code),
-                               http2_field("grpc-message", message)};
+    const StatusFields status(*stream.ended);
     flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-    nghttp2_submit_trailer(session_, stream.id, fields.data(), fields.size());
+    nghttp2_submit_trailer(session_, stream.id, status.fields().data(), status.fields().size());
   } else if (filled == 0) {
     stream.is_paused = true;
     return NGHTTP2_ERR_DEFERRED;

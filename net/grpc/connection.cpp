@@ -62,9 +62,9 @@ void GrpcConnection::end() {
   socket_.close(ignored);
   place_.reset();
   waiting_.clear();
-  // Calls may be on the stack: they go when that has returned.
-  boost::asio::post(socket_.get_executor(),
-                    [streams = std::exchange(streams_, {}), self = shared_from_this()] {});
+  for (auto& [id, stream] : std::exchange(streams_, {})) {
+    let_go(std::move(stream));
+  }
 }
 
 void GrpcConnection::make_session() {
@@ -72,9 +72,10 @@ void GrpcConnection::make_session() {
   nghttp2_session_callbacks_new(&callbacks);
   nghttp2_session_callbacks_set_on_begin_headers_callback(
       callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
-        const auto stream = std::make_shared<GrpcStream>();
-        stream->id = frame->hd.stream_id;
-        of(self).streams_.emplace(stream->id, stream);
+        const std::int32_t id = frame->hd.stream_id;
+        if (const auto [place, is_new] = of(self).streams_.try_emplace(id); is_new) {
+          place->second = std::make_unique<GrpcStream>(id);
+        }
         return 0;
       });
   nghttp2_session_callbacks_set_on_header_callback(
@@ -87,7 +88,7 @@ void GrpcConnection::make_session() {
          std::size_t value_size,
          std::uint8_t,
          void* self) {
-        const auto stream = of(self).find(frame->hd.stream_id);
+        GrpcStream* const stream = of(self).find(frame->hd.stream_id);
         if (stream == nullptr) {
           return 0;
         }

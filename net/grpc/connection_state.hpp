@@ -7,14 +7,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 #include <nghttp2/nghttp2.h>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace graftd {
 
@@ -42,8 +43,6 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   void end() override;
 
  private:
-  using Streams = std::map<std::int32_t, std::shared_ptr<GrpcStream>>;
-
   void make_session();
   void open_session(const nghttp2_session_callbacks& callbacks);
   void read();
@@ -57,26 +56,28 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   void on_data(std::int32_t id, std::string_view bytes);
   void on_end(std::int32_t id);
   void on_close(std::int32_t id);
+  void let_go(std::unique_ptr<GrpcStream> stream);
 
   static constexpr std::size_t ping_bytes = 8;
   void on_ping(std::span<const std::uint8_t, ping_bytes> bytes);
   void echo_ping();
   void note_sent(std::size_t bytes);
 
-  void hear(const std::shared_ptr<GrpcStream>& stream);
+  void hear(GrpcStream& stream);
   bool has_room() const;
   void begin_waiting();
-  void ask_for_next(const std::shared_ptr<GrpcStream>& stream);
-  void on_next(const std::shared_ptr<GrpcStream>& stream, GrpcNext next);
+  void ask_for_next(GrpcStream& stream);
+  void on_next(GrpcStream& stream, GrpcNext&& next);
   void end_call(GrpcStream& stream, GrpcStatus status);
   void end_streams(const std::string& why);
   void answer(GrpcStream& stream);
   ssize_t fill(GrpcStream& stream, std::span<std::uint8_t> room, std::uint32_t& flags);
   std::size_t take_out(GrpcStream& stream, std::span<std::uint8_t> room);
 
-  std::shared_ptr<GrpcStream> find(std::int32_t id) const {
+  // Null: it is closed. Good until the loop's next turn.
+  GrpcStream* find(std::int32_t id) const {
     const auto found = streams_.find(id);
-    return found == streams_.end() ? nullptr : found->second;
+    return found == streams_.end() ? nullptr : found->second.get();
   }
 
   static GrpcConnection& of(void* self) { return *static_cast<GrpcConnection*>(self); }
@@ -91,8 +92,9 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   const GrpcOpen open_;
 
   nghttp2_session* session_ = nullptr;
-  Streams streams_;
-  std::deque<std::weak_ptr<GrpcStream>> waiting_;  // until there is room for their work
+  std::unordered_map<std::int32_t, std::unique_ptr<GrpcStream>> streams_;
+  std::vector<std::unique_ptr<GrpcStream>> closed_;  // in this turn
+  std::deque<std::int32_t> waiting_;                 // until there is room for their work
   std::size_t in_work_ = 0;
   std::size_t untaken_ = 0;
   std::size_t unheard_ = 0;

@@ -64,8 +64,8 @@ void GrpcHeadReader::take(std::string_view name, std::string_view value) {
   }
 }
 
-std::optional<GrpcHead> GrpcHeadReader::head() const {
-  return is_post_ && is_grpc_ ? std::optional(head_) : std::nullopt;
+std::optional<GrpcHead> GrpcHeadReader::head() && {
+  return is_post_ && is_grpc_ ? std::optional(std::move(head_)) : std::nullopt;
 }
 
 }  // namespace graftd

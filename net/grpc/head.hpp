@@ -20,7 +20,7 @@ class GrpcHeadReader {
   void take(std::string_view name, std::string_view value);
 
   // Nothing: it is no call of gRPC.
-  std::optional<GrpcHead> head() const;
+  std::optional<GrpcHead> head() &&;
 
  private:
   GrpcHead head_;

@@ -1,5 +1,7 @@
 #include "net/grpc/stream.hpp"
 
+#include <utility>
+
 namespace graftd {
 
 namespace {
@@ -36,6 +38,10 @@ std::variant<std::monostate, std::string, GrpcStatus> GrpcMessages::next(std::si
   }
   if (rest_.size() < prefix_bytes + size) {
     return std::monostate{};
+  }
+  if (rest_.size() == prefix_bytes + size) {
+    rest_.erase(0, prefix_bytes);
+    return std::exchange(rest_, {});
   }
   std::string message = rest_.substr(prefix_bytes, size);
   rest_.erase(0, prefix_bytes + size);

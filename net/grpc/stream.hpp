@@ -32,7 +32,9 @@ class GrpcMessages {
 
 // One call on its connection.
 struct GrpcStream {
-  std::int32_t id = 0;
+  explicit GrpcStream(std::int32_t number) : id(number) {}
+
+  const std::int32_t id;
   GrpcHeadReader reader;
   std::size_t header_bytes = 0;
 

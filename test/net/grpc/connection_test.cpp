@@ -68,7 +68,7 @@ class GrpcServer {
                             if (head.method == "/none") {
                               return GrpcStatus{GrpcCode::unimplemented, "unknown method none"};
                             }
-                            return GrpcAnswerer{std::make_shared<Echo>(head.method, living),
+                            return GrpcAnswerer{std::make_unique<Echo>(head.method, living),
                                                 head.method == "/echoes"};
                           });
       });
