@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -96,7 +97,13 @@ class Statement {
   // From the first parameter on, each by its type.
   template <class... Values>
   Statement& bind(const Values&... values) {
-    int parameter = 0;
+    return bind_row(0, values...);
+  }
+
+  // The same for one of several rows of as many parameters, counted from 0.
+  template <class... Values>
+  Statement& bind_row(std::size_t row, const Values&... values) {
+    auto parameter = static_cast<int>(row * sizeof...(values));
     (bind_one(++parameter, values), ...);
     return *this;
   }

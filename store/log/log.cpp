@@ -64,7 +64,7 @@ struct LogStore::State {
   void reset(Position to);
   void cut(Index from);
   void compact(Position to);
-  void append(const Entry& entry);
+  void append(std::span<const Entry> entries);
 
   DataDirectory& directory;
   std::unique_ptr<CheckedLog> log;
@@ -135,9 +135,7 @@ void LogStore::State::carry_out(const Write& write) {
   if (write.truncate_from) {
     cut(*write.truncate_from);
   }
-  for (const Entry& entry : write.entries) {
-    append(entry);
-  }
+  append(write.entries);
   if (write.compact_to) {
     compact(*write.compact_to);
   }
@@ -187,13 +185,15 @@ void LogStore::State::cut(Index from) {
 }
 
 // What open() would refuse is never written.
-void LogStore::State::append(const Entry& entry) {
-  ensure(entry.index == row.end.index.next(), "an entry follows the end of the log");
-  ensure(entry.term >= row.end.term, "terms never go back along the log");
-  ensure(entry.chain == chain_after(row.end.chain, entry.term, entry.payload),
-         "an entry carries the hash chain on");
-  append_entry(log->statements, entry);
-  row.end = position_of(entry);
+void LogStore::State::append(std::span<const Entry> entries) {
+  for (const Entry& entry : entries) {
+    ensure(entry.index == row.end.index.next(), "an entry follows the end of the log");
+    ensure(entry.term >= row.end.term, "terms never go back along the log");
+    ensure(entry.chain == chain_after(row.end.chain, entry.term, entry.payload),
+           "an entry carries the hash chain on");
+    row.end = position_of(entry);
+  }
+  append_entries(log->statements, entries);
 }
 
 DirectoryId random_directory_id() {
@@ -279,7 +279,7 @@ std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster, co
     identity.cluster = cluster;
     Transaction transaction(state_->log->database);
     write_identity_row(state_->log->statements, identity);
-    state_->append(entry);
+    state_->append({&entry, 1});
     state_->row.hard_state = hard_state;
     write_state_row(state_->log->statements, state_->row);
     transaction.commit();

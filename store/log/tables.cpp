@@ -97,23 +97,39 @@ void create_tables(Database& database, const Identity& identity, const Recovered
   database.execute("INSERT INTO identity VALUES ('', '', 0, 0, 0)");
   LogStatements statements{database};
   write_identity_row(statements, identity);
-  for (const Entry& entry : first.entries) {
-    append_entry(statements, entry);
-  }
+  append_entries(statements, first.entries);
   write_state_row(statements,
                   {.hard_state = first.hard_state,
                    .end = first.entries.empty() ? first.base : position_of(first.entries.back())});
   transaction.commit();
 }
 
-void append_entry(LogStatements& statements, const Entry& entry) {
-  statements.append
-      .bind(entry.index.value,
-            entry.term.value,
-            entry.chain.value,
-            Blob{entry.payload},
-            sum_of(entry).value)
-      .run();
+// A failure ends the whole transaction anyway: so no journal is kept to undo the statement alone.
+std::string sql_to_append(std::size_t entries) {
+  std::string sql = "INSERT OR FAIL INTO entry VALUES (?, ?, ?, ?, ?)";
+  for (std::size_t more = 1; more < entries; ++more) {
+    sql += ", (?, ?, ?, ?, ?)";
+  }
+  return sql;
+}
+
+void append_entries(LogStatements& statements, std::span<const Entry> entries) {
+  while (!entries.empty()) {
+    const bool are_many = entries.size() >= entries_at_once;
+    Statement& append = are_many ? statements.append_many : statements.append_one;
+    const std::size_t rows = are_many ? entries_at_once : 1;
+    for (std::size_t row = 0; row < rows; ++row) {
+      const Entry& entry = entries[row];
+      append.bind_row(row,
+                      entry.index.value,
+                      entry.term.value,
+                      entry.chain.value,
+                      Blob{entry.payload},
+                      sum_of(entry).value);
+    }
+    append.run();
+    entries = entries.subspan(rows);
+  }
 }
 
 void write_base_row(LogStatements& statements, const Position& base) {

@@ -3,7 +3,9 @@
 #include "core/raft/effects.hpp"
 #include "store/sqlite.hpp"
 
+#include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 
 namespace graftd {
@@ -32,6 +34,10 @@ Digest sum_of_base(const Position& base);
 std::string expected_schema();
 std::string schema_of(Database& database);
 
+// A statement costs SQLite more than a small row does, so entries go in by so many at once.
+constexpr std::size_t entries_at_once = 8;
+std::string sql_to_append(std::size_t entries);
+
 // All SQL that runs after creation.
 struct LogStatements {
   Database& database;
@@ -46,7 +52,8 @@ struct LogStatements {
   Statement cut{database, "DELETE FROM entry WHERE idx >= ?"};
   Statement compact{database, "DELETE FROM entry WHERE idx <= ?"};
   Statement write_base{database, "UPDATE base SET idx = ?, term = ?, chain = ?, sum = ?"};
-  Statement append{database, "INSERT INTO entry VALUES (?, ?, ?, ?, ?)"};
+  Statement append_one{database, sql_to_append(1)};
+  Statement append_many{database, sql_to_append(entries_at_once)};
   Statement write_state{
       database,
       "UPDATE state SET term = ?, vote = ?, end_idx = ?, end_term = ?, end_chain = ?, sum = ?"};
@@ -55,7 +62,7 @@ struct LogStatements {
       "UPDATE identity SET cluster = ?, node = ?, directory = ?, incarnation = ?, sum = ?"};
 };
 
-void append_entry(LogStatements& statements, const Entry& entry);
+void append_entries(LogStatements& statements, std::span<const Entry> entries);
 void write_base_row(LogStatements& statements, const Position& base);
 void write_state_row(LogStatements& statements, const StateRow& row);
 void write_identity_row(LogStatements& statements, const Identity& identity);

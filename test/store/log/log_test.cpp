@@ -3,6 +3,7 @@
 #include "core/kv/command.hpp"
 #include "store/data_directory.hpp"
 #include "store/log/files.hpp"
+#include "store/log/tables.hpp"
 #include "test/store/scratch.hpp"
 
 #include <doctest/doctest.h>
@@ -62,6 +63,25 @@ TEST_CASE("everything written comes back as it was") {
   CHECK(recovered.entries == write.entries);
   CHECK(recovered.hard_state == *write.hard_state);
   CHECK(recovered.base == Position{});
+}
+
+TEST_CASE("batches of any size come back whole, however many rows go in at once") {
+  const Scratch scratch;
+  std::vector<Entry> all;
+  {
+    DataDirectory directory(scratch / "data");
+    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    for (std::size_t size = 1; size <= 2 * entries_at_once + 1; ++size) {
+      Write write;
+      while (write.entries.size() < size) {
+        const Position end = all.empty() ? Position{} : position_of(all.back());
+        all.push_back(entry_after(end, {size}, std::to_string(all.size())));
+        write.entries.push_back(all.back());
+      }
+      log.write(write);
+    }
+  }
+  CHECK(reopen(scratch / "data").entries == all);
 }
 
 TEST_CASE("M16: the count of starts goes on from that of the directory before") {

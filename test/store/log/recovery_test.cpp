@@ -101,7 +101,7 @@ TEST_CASE("entries with good checksums of their own must still form one chain") 
     Database database(scratch / "data/raft.db");
     Statement(database, "DELETE FROM entry WHERE idx = ?").bind(entry.index.value).run();
     LogStatements statements{database};
-    append_entry(statements, entry);
+    append_entries(statements, {&entry, 1});
     database.checkpoint_and_empty_wal();
   };
   swap_in({{7}, {3}, {1234}, "from another log"});
