@@ -90,11 +90,6 @@ EtcdFlaw add_operations(std::vector<Operation>& out,
   return std::nullopt;
 }
 
-// A listing ends behind some megabytes, whatever was asked for.
-bool is_whole(const Listing& listing, const ReadKeys& read) {
-  return !listing.more || (read.keys_max != 0 && listing.cells.size() >= read.keys_max);
-}
-
 }  // namespace
 
 EtcdFlaw add_operation(std::vector<Operation>& out,
@@ -168,9 +163,20 @@ EtcdFlaw add_transaction(KeyTransaction& out,
   return add_operations(out.otherwise, asked.failure(), options, deep);
 }
 
+// A listing ends behind some megabytes, whatever was asked for.
+const Listing& EtcdResults::take_listing(std::uint64_t keys_max) {
+  static const Listing forgotten;
+  const auto* listing = std::get_if<Listing>(&decision_.results.at(next_++));
+  if (listing == nullptr ||
+      (listing->more && (keys_max == 0 || listing->cells.size() < keys_max))) {
+    note_missing();
+  }
+  return listing != nullptr ? *listing : forgotten;
+}
+
 void write_result(pb::PutResponse& out, const pb::PutRequest& asked, EtcdResults& results) {
   if (asked.prev_kv()) {
-    for (const Cell& cell : results.take_before()) {
+    for (const Cell& cell : results.take_listing().cells) {
       write_key_value(*out.mutable_prev_kv(), cell);
     }
   }
@@ -181,7 +187,7 @@ void write_result(pb::DeleteRangeResponse& out,
                   const pb::DeleteRangeRequest& asked,
                   EtcdResults& results) {
   if (asked.prev_kv()) {
-    for (const Cell& cell : results.take_before()) {
+    for (const Cell& cell : results.take_listing().cells) {
       write_key_value(*out.add_prev_kvs(), cell);
     }
   }
@@ -209,19 +215,15 @@ class TransactionTeller {
     for (const pb::RequestOp& one : decision.held ? asked.success() : asked.failure()) {
       write(*out.add_responses(), one, results);
     }
-    is_whole_ = is_whole_ && results.is_whole();
-    return is_whole_;
+    return results.is_whole();
   }
 
  private:
   void write(pb::ResponseOp& out, const pb::RequestOp& asked, EtcdResults& results) {
     if (asked.has_request_range()) {
-      const Listing* listing = results.take_listing();
-      is_whole_ =
-          is_whole_ && listing != nullptr && is_whole(*listing, read_of(asked.request_range()));
       write_range_response(*out.mutable_response_range(),
                            asked.request_range(),
-                           listing != nullptr ? *listing : Listing{});
+                           results.take_listing(read_of(asked.request_range()).keys_max));
       out.mutable_response_range()->mutable_header()->set_revision(now());
     } else if (asked.has_request_put()) {
       has_changed_ = true;
@@ -234,9 +236,10 @@ class TransactionTeller {
       told.mutable_header()->set_revision(now());
     } else {
       out.mutable_response_txn()->mutable_header();
-      write(*out.mutable_response_txn(),
-            asked.request_txn(),
-            results.take<InnerDecision>().one.front());
+      const Decision& inner = results.take<InnerDecision>().one.front();
+      if (!write(*out.mutable_response_txn(), asked.request_txn(), inner)) {
+        results.note_missing();
+      }
     }
   }
 
@@ -246,7 +249,6 @@ class TransactionTeller {
 
   const Revision revision_;  // that its changes have
   bool has_changed_ = false;
-  bool is_whole_ = true;
 };
 
 }  // namespace

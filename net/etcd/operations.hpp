@@ -4,6 +4,7 @@
 #include "net/etcd/call.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -36,19 +37,14 @@ class EtcdResults {
     return std::get<Result>(decision_.results.at(next_++));
   }
 
-  // Null: what was to be read is forgotten.
-  const Listing* take_listing() { return std::get_if<Listing>(&decision_.results.at(next_++)); }
-
-  // What keys were before they were written.
-  const std::vector<Cell>& take_before() {
-    const auto& listing = take<Listing>();
-    is_whole_ = is_whole_ && !listing.more;
-    return listing.cells;
-  }
+  // Of a read that asked for so many keys at most; 0: for all.
+  const Listing& take_listing(std::uint64_t keys_max = 0);
 
   void skip() { ++next_; }
 
-  // False: some of what was taken as before is missing, because it is too large.
+  void note_missing() { is_whole_ = false; }
+
+  // False: some of what was read is missing, because it is too large or forgotten.
   bool is_whole() const { return is_whole_; }
 
  private:

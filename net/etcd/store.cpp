@@ -66,7 +66,7 @@ void EtcdStore::write_header(etcdserverpb::ResponseHeader& header,
   raise(options_.newest->revision, revision.value);
   const auto* decided = std::get_if<Decided>(&answer.outcome);
   const auto* applied = std::get_if<Applied>(&answer.outcome);
-  if (decided != nullptr) {
+  if (decided != nullptr && !options_.newest->counts) {
     options_.newest->counts = true;
   }
   raise(options_.newest->index,

@@ -57,6 +57,7 @@ class GatedNode {
 
   Duration passed{};  // for the gate
   std::vector<Audit> audits;
+  std::vector<Request> requests;  // that came through to the replica
   Warden warden;
   Gate gate;
 
@@ -70,6 +71,7 @@ class GatedNode {
   }
 
   void ask_replica(const Request& request, Instant deadline, const TakeAnswer& done) {
+    requests.push_back(request);
     waiting_.emplace(++asked_, done);
     const Effects out = server_.step(start(), ClientRequest{{asked_}, request, deadline, ""});
     for (const Answer& answer : out.answers) {

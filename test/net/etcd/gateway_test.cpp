@@ -45,6 +45,19 @@ TEST_CASE("a key is written and read in etcd's words") {
   CHECK(told(node.ask("/kv/deleterange", R"({"key":"YQ=="})")) == R"({"deleted":"1"})");
 }
 
+TEST_CASE("a bare put is a transaction only until the store keeps its history") {
+  EtcdNode node;
+  const auto is_transaction = [&](const std::string& options) {
+    REQUIRE(node.ask("/kv/put", R"({"key":"YQ==","value":"MQ==")" + options + "}").status == 200);
+    return std::holds_alternative<TransactionRequest>(node.requests.back());
+  };
+  CHECK(is_transaction(""));
+  CHECK_FALSE(is_transaction(""));
+  CHECK(is_transaction(R"(,"prev_kv":true)"));
+  CHECK(node.ask("/kv/range", R"({"key":"YQ=="})").body.find(R"("version":"3")") !=
+        std::string::npos);
+}
+
 TEST_CASE("keys are sorted and sifted before they are cut") {
   EtcdNode node;
   for (const char* pair : {R"({"key":"YQ==","value":"Mw=="})",
@@ -92,6 +105,29 @@ TEST_CASE("what cannot be done is refused with the words that clients know") {
     CHECK(node.ask("/kv/range", wrong).status == 400);
   }
   CHECK(node.ask("/kv/nothing", "{}").status == 404);
+}
+
+TEST_CASE("a transaction that reads more than can be told says so, also from within another") {
+  EtcdNode node;
+  for (int key = 0; key < 300; ++key) {
+    node.ask("/kv/put",
+             R"({"key":")" + encode_base64(std::to_string(key)) + R"(","value":")" +
+                 encode_base64(std::string(100, 'x')) + "\"}");
+  }
+  const auto reading_all = [](int times) {
+    std::string reads;
+    for (int read = 0; read < times; ++read) {
+      reads += R"(,{"request_range":{"key":"AA==","range_end":"AA=="}})";
+    }
+    return R"({"success":[)" + reads.substr(1) + "]}";
+  };
+  const auto within = [](const std::string& inner) {
+    return R"({"success":[{"request_txn":)" + inner + "}]}";
+  };
+  CHECK(node.ask("/kv/txn", within(reading_all(2))).status == 200);
+  for (const std::string& body : {reading_all(100), within(reading_all(100))}) {
+    CHECK(error_of(node.ask("/kv/txn", body)).find("larger than 4 MiB") != std::string::npos);
+  }
 }
 
 TEST_CASE("a watch begins with what it is told it has missed, and goes on") {
