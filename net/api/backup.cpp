@@ -44,16 +44,16 @@ void BackupPieces::begin(Begun done) {
 
 // A follower tells of a write before it has applied it. Without a leader, what this member has is
 // the best backup that there is.
-void BackupPieces::ask_leader(const Watched& now) {
+void BackupPieces::ask_leader(const Watched& /*begun*/) {
   const ListRequest nothing{.keys = only(""), .extent = Extent::count};
-  ask_(nothing, patience_with_leader, [self = shared_from_this(), now](const Answer& answer) {
+  ask_(nothing, patience_with_leader, [self = shared_from_this()](const Answer& answer) {
     const auto* listed = std::get_if<Listed>(&answer.outcome);
     if (listed == nullptr || listed->revision <= answer.revision) {
-      return self->ask_for_cluster(now);
+      return self->ask_for_cluster();
     }
     self->at_least_ = listed->revision;
     const WatchRequest last{.keys = {}, .from = listed->revision};
-    self->ask_(last, patience, [self, now](const Answer&) { self->ask_for_cluster(now); });
+    self->ask_(last, patience, [self](const Answer&) { self->ask_for_cluster(); });
   });
 }
 
@@ -69,9 +69,7 @@ void BackupPieces::ask_for(Request request, void (BackupPieces::*go_on)(const Wa
   });
 }
 
-void BackupPieces::ask_for_cluster(const Watched& /*now*/) {
-  ask_for(StatusRequest{}, &BackupPieces::ask_for_leases);
-}
+void BackupPieces::ask_for_cluster() { ask_for(StatusRequest{}, &BackupPieces::ask_for_leases); }
 
 void BackupPieces::ask_for_leases(const StatusReport& status) {
   head_.cluster = status.cluster;

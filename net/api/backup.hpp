@@ -60,8 +60,8 @@ class BackupPieces : public std::enable_shared_from_this<BackupPieces> {
  private:
   template <class Wanted>
   void ask_for(Request request, void (BackupPieces::*go_on)(const Wanted&));
-  void ask_leader(const Watched& now);
-  void ask_for_cluster(const Watched& now);
+  void ask_leader(const Watched& begun);
+  void ask_for_cluster();
   void ask_for_leases(const StatusReport& status);
   void begin_with(const LeasesReport& report);
   void read_piece(Take take);
