@@ -171,6 +171,18 @@ Admission want_user(Roster& roster, const std::string& name, const RoleNames& ro
   return set_user(roster, name, roles);
 }
 
+// A whole token is easily given for its id, or for a name. But names have dots too: they are cut
+// only where what follows is long enough to be half a secret.
+std::string_view without_secret(std::string_view path) {
+  constexpr std::size_t harmless_bytes_max = 16;
+  const bool is_of_name = path.starts_with("/v1/users/") || path.starts_with("/v1/roles/");
+  if (!is_of_name && !path.starts_with("/v1/tokens/")) {
+    return path;
+  }
+  const std::string_view before = path.substr(0, path.find_first_of(".%"));
+  return is_of_name && path.size() - before.size() <= harmless_bytes_max ? path : before;
+}
+
 }  // namespace
 
 Visitor visitor_of(const HttpRequest& request) {
@@ -180,12 +192,7 @@ Visitor visitor_of(const HttpRequest& request) {
 
 std::string audit_text_of(const HttpRequest& request) {
   constexpr std::size_t path_bytes_max = 200;
-  // A whole token is easily given for its id, or for the name of a user.
-  const bool is_of_roster = std::ranges::any_of(
-      std::array{"/v1/tokens/", "/v1/users/", "/v1/roles/"},
-      [&](const char* beginning) { return request.path.starts_with(beginning); });
-  const std::size_t end = is_of_roster ? request.path.find_first_of(".%") : path_bytes_max;
-  return (request.method + " ").append(request.path, 0, std::min(end, path_bytes_max));
+  return (request.method + " ").append(without_secret(request.path).substr(0, path_bytes_max));
 }
 
 HttpResponse render_failure(const Outcome& outcome) {
