@@ -57,8 +57,7 @@ void StateMachine::visit_now(const KeyRange& keys, Visit visit) const {
   }
 }
 
-// The same of those that were there. Each is there now, or it is gone; or there
-// was none since.
+// The same of those that were there. Each is there now, or it is gone; or there was none since.
 template <class Visit>
 void StateMachine::visit_at(const KeyRange& keys, Revision at, Visit visit) const {
   ensure(history_.has_value() && at <= revision_, "what was is read from a history");

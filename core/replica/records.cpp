@@ -1,3 +1,4 @@
+#include "core/kv/roster_key.hpp"
 #include "core/overloaded.hpp"
 #include "core/replica/state.hpp"
 
@@ -39,9 +40,8 @@ std::span<const KeyEvent> first_of(const std::vector<KeyEvent>& events) {
   return {events.data(), std::min(events.size(), keys_told_max)};
 }
 
-// The empty key, which no client can name, holds the users and the hashes of their secrets.
 std::string shown_of(std::string_view key, const std::string& value) {
-  return key.empty() ? "" : value.substr(0, value_told_max);
+  return key == roster_key ? "" : value.substr(0, value_told_max);
 }
 
 event::KeyWritten written(const KeyEvent& event) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/roster_key.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/types.hpp"
 
@@ -15,10 +16,9 @@ namespace graftd {
 // Who may do what in a cluster: its users, their roles and their tokens.
 //
 // All of it is the value of one key, so that it is replicated, saved and restored as any other, and
-// changed by compare-and-swap: no two administrators can each remove the other. That key is the
-// empty one. No client can name it, so it takes none away from anybody, and it lies before all
-// others, so that one step keeps it out of every range (net/access/reach.hpp).
-constexpr std::string_view roster_key = "";
+// changed by compare-and-swap: no two administrators can each remove the other. That key,
+// roster_key, is the empty one. No client can name it, so it takes none away from anybody, and it
+// lies before all others, so that one step keeps it out of every range (net/access/reach.hpp).
 
 struct KeyGrant {
   KeyRange keys;
