@@ -1,11 +1,16 @@
 """What TLS and a token cost, and what a crowd of new connections does to a leader."""
 
+import contextlib
 import json
 import os
 import re
+import selectors
+import socket
+import ssl
 import statistics
 import subprocess
 import time
+from concurrent.futures import ProcessPoolExecutor
 
 from harness import Cluster, Connection, run_client
 
@@ -23,7 +28,7 @@ def rate(cluster, credentials, kind, flags, seconds):
 
 
 def heartbeats_ms(leader, seconds):
-    """p99 and the longest of linearizable reads, each of which waits for a round of heartbeats."""
+    """p50, p99 and the longest of linearizable reads: each waits for a round of heartbeats."""
     link = Connection(leader.http_port, leader.cluster.tls())
     link.get("/livez")
     took, end = [], time.monotonic() + seconds
@@ -33,24 +38,61 @@ def heartbeats_ms(leader, seconds):
         took.append((time.monotonic() - begin) * 1000)
         time.sleep(0.005)
     link.close()
-    return sorted(took)[len(took) * 99 // 100], max(took)
+    return statistics.median(took), sorted(took)[len(took) * 99 // 100], max(took)
+
+
+def client_hello():
+    """The first bytes of a client of TLS 1.3."""
+    sent = ssl.MemoryBIO()
+    session = ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), sent, server_hostname="a")
+    with contextlib.suppress(ssl.SSLWantReadError):
+        session.do_handshake()
+    return sent.read()
+
+
+def send_hellos(port, seconds, per_second=1000):
+    """New connections at that rate; how many a second were answered. Each sends the same hello, for
+    which the node makes a key and signs, and leaves at the answer: that costs the crowd little."""
+    os.nice(19)
+    hello, answered, begun = client_hello(), 0, 0
+    with selectors.DefaultSelector() as waiting:
+        begin = time.monotonic()
+        while (passed := time.monotonic() - begin) < seconds:
+            while begun < passed * per_second:
+                begun += 1
+                link = socket.create_connection(("127.0.0.1", port))
+                link.sendall(hello)
+                waiting.register(link, selectors.EVENT_READ)
+            for ready, _ in waiting.select(1 / per_second):
+                answered += ready.fileobj.recv(4096).startswith(b"\x16")
+                waiting.unregister(ready.fileobj)
+                ready.fileobj.close()
+    return answered / seconds
+
+
+def shake_hands(port, seconds):
+    """Whole handshakes with a request each, as many as the cores bear; how many a second."""
+    said = subprocess.run(["wrk", "-t2", "-c16", f"-d{seconds}", "-H", "Connection: close",
+                           f"https://127.0.0.1:{port}/livez"],
+                          env={**os.environ, "OPENSSL_CONF": os.devnull},  # may ask for slow curves
+                          stdout=subprocess.PIPE, text=True, check=True).stdout
+    return float(re.search(r"Requests/sec:\s+([\d.]+)", said).group(1))
 
 
 def crowd_rows(table, cluster, seconds):
     leader = cluster.wait_leader()
     term = leader.status()["term"]
-    quiet = heartbeats_ms(leader, seconds)
-    with subprocess.Popen(["wrk", "-t2", "-c16", f"-d{seconds}", "-H", "Connection: close",
-                           f"https://127.0.0.1:{leader.http_port}/livez"],
-                          env={**os.environ, "OPENSSL_CONF": os.devnull},  # may ask for slow curves
-                          stdout=subprocess.PIPE, text=True) as crowd:
-        beside = heartbeats_ms(leader, seconds)
-        said = crowd.communicate()[0]
-    table.add("new connections with TLS to the leader, per second",
-              float(re.search(r"Requests/sec:\s+([\d.]+)", said).group(1)))
-    for name, figures in (("beside them", beside), ("without them", quiet)):
-        table.add(f"a round of heartbeats {name}, p99", figures[0], unit=" ms", digits=2)
-        table.add(f"a round of heartbeats {name}, longest", figures[1], unit=" ms", digits=2)
+
+    def heartbeat_rows(when):
+        for figure, took in zip(("p50", "p99", "longest"), heartbeats_ms(leader, seconds)):
+            table.add(f"a round of heartbeats {when}, {figure}", took, unit=" ms", digits=2)
+
+    heartbeat_rows("without a crowd")
+    for name, crowd in (("hellos", send_hellos), ("whole handshakes", shake_hands)):
+        with ProcessPoolExecutor(1) as beside:
+            per_second = beside.submit(crowd, leader.http_port, seconds)
+            heartbeat_rows(f"beside {name}")
+            table.add(f"{name} of TLS with the leader, per second", per_second.result())
     table.add("elections meanwhile", leader.status()["term"] - term)
 
 
