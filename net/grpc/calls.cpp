@@ -95,13 +95,13 @@ bool GrpcConnection::has_room() const {
 
 void GrpcConnection::begin_waiting() {
   while (!ended_ && !waiting_.empty() && has_room()) {
-    GrpcStream* const stream = find(waiting_.front());
+    GrpcStream& stream = *streams_.at(waiting_.front());
     waiting_.pop_front();
-    if (stream != nullptr && stream->waiting && !stream->ended) {
+    if (!stream.ended) {
       ++in_work_;
-      stream->in_work = true;
-      stream->answerer.call->hear(*std::exchange(stream->waiting, std::nullopt));
-      ask_for_next(*stream);
+      stream.in_work = true;
+      stream.answerer.call->hear(*std::exchange(stream.waiting, std::nullopt));
+      ask_for_next(stream);
     }
   }
 }
@@ -129,6 +129,9 @@ void GrpcConnection::on_close(std::int32_t id) {
   unheard_ -= stream->heard.size();
   in_work_ -= stream->in_work ? 1U : 0U;
   stream->out.clear();
+  if (stream->waiting) {
+    std::erase(waiting_, id);  // else who begins and cancels calls makes it grow without end
+  }
   let_go(std::move(stream));
 }
 

@@ -7,13 +7,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <nghttp2/nghttp2.h>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -92,7 +92,8 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   const GrpcOpen open_;
 
   nghttp2_session* session_ = nullptr;
-  std::unordered_map<std::int32_t, std::unique_ptr<GrpcStream>> streams_;
+  // No hash table: the client chooses the numbers.
+  std::map<std::int32_t, std::unique_ptr<GrpcStream>> streams_;
   std::vector<std::unique_ptr<GrpcStream>> closed_;  // in this turn
   std::deque<std::int32_t> waiting_;                 // until there is room for their work
   std::size_t in_work_ = 0;

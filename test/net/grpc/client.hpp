@@ -33,6 +33,10 @@ class GrpcClient {
   // ended first.
   bool await(std::int32_t call, std::size_t bytes = ~std::size_t{0});
 
+  void cancel(std::int32_t call) {
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call, NGHTTP2_CANCEL);
+  }
+
   void ping() { nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr); }
 
   int echoes() const { return echoes_; }

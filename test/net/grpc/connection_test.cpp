@@ -168,6 +168,21 @@ TEST_CASE("what is no HTTP/2 ends its connection, and no other") {
   CHECK(server.living == 1);
 }
 
+TEST_CASE("a call that is cancelled while it waits leaves the queue, and the next is begun") {
+  GrpcServer server({.in_work_max = 1});
+  GrpcClient client(server.port());
+  client.call("/large", frame_grpc_message("x"));
+  const std::int32_t cancelled = client.call("/echo", frame_grpc_message("never"));
+  const std::int32_t next = client.call("/echo", frame_grpc_message("next"));
+  REQUIRE(client.send());
+  REQUIRE(server.http.eventually([&] { return server.living == 3; }));
+  client.cancel(cancelled);
+  REQUIRE(client.send());
+  REQUIRE(server.http.eventually([&] { return server.living == 2; }));
+  REQUIRE(client.await(next));
+  CHECK(client.of(next).body == frame_grpc_message("next"));
+}
+
 TEST_CASE("who takes no answers has few of them made, and is cut off in the end") {
   GrpcLimits limits;
   limits.in_work_max = 4;
