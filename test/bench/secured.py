@@ -1,6 +1,7 @@
 """What TLS and a token cost, and what a crowd of new connections does to a leader."""
 
 import contextlib
+import hashlib
 import json
 import os
 import re
@@ -16,6 +17,7 @@ from harness import Cluster, Connection, run_client
 
 WORK = (("put", "writes", ()), ("linearizable get", "reads", ("-reads", "100")),
         ("local get", "reads", ("-reads", "100", "-local")))
+RETRY = hashlib.sha256(b"HelloRetryRequest").digest()  # RFC 8446, 4.1.3
 
 
 def rate(cluster, credentials, kind, flags, seconds):
@@ -42,9 +44,10 @@ def heartbeats_ms(leader, seconds):
 
 
 def client_hello():
-    """The first bytes of a client of TLS 1.3."""
-    sent = ssl.MemoryBIO()
-    session = ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), sent, server_hostname="a")
+    """The first bytes of a client of TLS 1.3, with a key of the curve that a node wants."""
+    sent, context = ssl.MemoryBIO(), ssl.create_default_context()
+    context.set_ecdh_curve("X25519")
+    session = context.wrap_bio(ssl.MemoryBIO(), sent, server_hostname="a")
     with contextlib.suppress(ssl.SSLWantReadError):
         session.do_handshake()
     return sent.read()
@@ -64,7 +67,10 @@ def send_hellos(port, seconds, per_second=1000):
                 link.sendall(hello)
                 waiting.register(link, selectors.EVENT_READ)
             for ready, _ in waiting.select(1 / per_second):
-                answered += ready.fileobj.recv(4096).startswith(b"\x16")
+                answer = ready.fileobj.recv(4096)
+                if RETRY in answer:
+                    raise RuntimeError("the node asks for another hello, which costs it nothing")
+                answered += answer.startswith(b"\x16")
                 waiting.unregister(ready.fileobj)
                 ready.fileobj.close()
     return answered / seconds
