@@ -73,9 +73,7 @@ void GrpcConnection::make_session() {
   nghttp2_session_callbacks_set_on_begin_headers_callback(
       callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
         const std::int32_t id = frame->hd.stream_id;
-        if (const auto [place, is_new] = of(self).streams_.try_emplace(id); is_new) {
-          place->second = std::make_unique<GrpcStream>(id);
-        }
+        of(self).streams_.emplace(id, std::make_unique<GrpcStream>(id));
         return 0;
       });
   nghttp2_session_callbacks_set_on_header_callback(
