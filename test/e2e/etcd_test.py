@@ -16,7 +16,7 @@ from harness import (REPOSITORY, Cluster, Node, Ports, request, run_graftd, star
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "etcd"))
 import pair  # noqa: E402
 
-ORACLE = os.path.join(REPOSITORY, "..", "shared", "oracles", "etcd")
+RECORDINGS = os.path.join(REPOSITORY, "test", "e2e", "etcd")
 
 ETCDCTL_ENVIRONMENT = {**os.environ, "ETCDCTL_API": "3"}
 
@@ -61,12 +61,10 @@ class SpokenTo(unittest.TestCase):
         self.cluster.start()
 
     def test_recorded_exchanges_are_answered_as_etcd_did(self):
-        if not os.path.isdir(ORACLE):
-            raise unittest.SkipTest(f"no recorded exchanges in {ORACLE}")
         played = subprocess.run(
-            [sys.executable, os.path.join(ORACLE, "replay.py"),
+            [sys.executable, os.path.join(RECORDINGS, "replay.py"),
              f"http://127.0.0.1:{self.cluster.wait_leader().http_port}",
-             os.path.join(ORACLE, "vectors.jsonl")],
+             os.path.join(RECORDINGS, "vectors.jsonl")],
             capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(played.returncode, 0, played.stdout)
 

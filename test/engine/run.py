@@ -149,11 +149,7 @@ class Walk:
         assert not state.get("violations"), state["violations"]
 
     def step_05_a_recorded_exchange_of_logstash(self):
-        path = os.path.join(engines.REPOSITORY, "..", "shared", "fixtures", "pipeline",
-                            "vectors.jsonl")
-        if not os.path.exists(path):
-            print("  SKIPPED: the recorded documents are not beside this repository")
-            return
+        path = os.path.join(engines.REPOSITORY, "test", "fixtures", "pipeline", "vectors.jsonl")
         with open(path, encoding="utf-8") as file:
             vectors = [json.loads(line) for line in file]
         posted = 0
