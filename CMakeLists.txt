@@ -24,7 +24,8 @@ endif()
 include(cmake/libraries.cmake)
 include(cmake/settings.cmake)
 include(cmake/messages.cmake)
-include(cmake/joined.cmake)
+include(cmake/unity.cmake)
+include(cmake/precompiled.cmake)
 include(cmake/rooms.cmake)
 include(cmake/page.cmake)
 
@@ -37,5 +38,3 @@ endif()
 
 enable_testing()
 add_subdirectory(test)
-
-include(cmake/precompiled.cmake)

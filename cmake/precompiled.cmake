@@ -1,47 +1,40 @@
-# What nearly every file includes is read once instead of once a translation unit (1 to 2 s each),
-# in `release`. Not in `dev`, so that a forgotten include shows there; not with clang, which writes
-# the path of the clone into it, so that ccache would know nothing in another one.
-if(CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  return()
-endif()
+# Precompiled headers, which save up to 10 s per translation unit. There are three sets, because a
+# translation unit that sees Asio's headers must also link Asio:
+#
+#   std    the standard library
+#   json   also Boost.JSON
+#   asio   also Asio
+#
+# Each set is compiled once for the product and once, with doctest and without optimization, for the
+# tests. They are off without unity builds, so that a missing include is an error there, and with
+# clang, which stores the path of the clone in them and so defeats ccache in a second clone.
 
-file(CONFIGURE OUTPUT precompiled.cpp CONTENT "// Its headers are what counts.\n")
-add_library(graftd_precompiled OBJECT ${CMAKE_CURRENT_BINARY_DIR}/precompiled.cpp)
-target_link_libraries(graftd_precompiled PRIVATE graftd_settings)
-target_precompile_headers(
-  graftd_precompiled
-  PRIVATE
-  <algorithm>
-  <array>
-  <chrono>
-  <compare>
-  <cstdint>
-  <deque>
-  <functional>
-  <map>
-  <memory>
-  <optional>
-  <set>
-  <sstream>
-  <string>
-  <string_view>
-  <utility>
-  <variant>
-  <vector>)
+set(graftd_headers_std
+    <algorithm> <array> <chrono> <compare> <cstdint> <deque> <filesystem> <functional> <map> <memory>
+    <optional> <set> <span> <sstream> <string> <string_view> <utility> <variant> <vector>)
+set(graftd_headers_json ${graftd_headers_std} <boost/json.hpp>)
+set(graftd_headers_asio ${graftd_headers_json} <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp>
+                        <boost/asio/post.hpp> <boost/asio/steady_timer.hpp>)
 
-function(graftd_use_precompiled folder)
-  get_property(targets DIRECTORY ${folder} PROPERTY BUILDSYSTEM_TARGETS)
-  foreach(target IN LISTS targets)
-    get_target_property(type ${target} TYPE)
-    if(type MATCHES "EXECUTABLE|STATIC_LIBRARY|OBJECT_LIBRARY" AND NOT target STREQUAL
-                                                                    graftd_precompiled)
-      target_precompile_headers(${target} REUSE_FROM graftd_precompiled)
+# graftd_precompile(TARGET SET [TEST])
+# Compiles TARGET with one of the sets above.
+function(graftd_precompile target set)
+  if(NOT GRAFTD_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    return()
+  endif()
+  string(TOLOWER "graftd_pch_${set}${ARGN}" pch)
+  if(NOT TARGET ${pch})
+    file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
+    add_library(${pch} OBJECT ${PROJECT_BINARY_DIR}/empty.cpp)
+    target_link_libraries(${pch} PRIVATE graftd_settings)
+    target_precompile_headers(${pch} PRIVATE ${graftd_headers_${set}})
+    if(NOT set STREQUAL "std")
+      target_link_libraries(${pch} PRIVATE graftd_asio Boost::json)
     endif()
-  endforeach()
-  get_property(folders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
-  foreach(one IN LISTS folders)
-    graftd_use_precompiled(${one})
-  endforeach()
+    if(ARGN STREQUAL "TEST")
+      target_link_libraries(${pch} PRIVATE graftd_test_settings)
+      target_precompile_headers(${pch} PRIVATE <doctest/doctest.h>)
+    endif()
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ${pch})
 endfunction()
-
-graftd_use_precompiled(${PROJECT_SOURCE_DIR})

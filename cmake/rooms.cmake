@@ -2,12 +2,20 @@
 # in its folder, which links what it uses and nothing else: graftd_net_http, and graftd_net_words for
 # the files directly in net/.
 
-# The sources of a room are compiled as one (joined.cmake), but for these. The simulator and the
-# planted bugs (test/mutants) put an object of their own in the place of one of a library; the sources
-# of cmd/chaos need little, and who tries a fault waits for one of them only.
-set(graftd_apart store cmd/chaos)
-if(NOT GRAFTD_SANITIZE)
-  list(APPEND graftd_apart core/kv core/raft core/replica store/log store/state net/places)
+# Modules that are never compiled as one file (unity.cmake), because the simulator or the mutation
+# tests (test/mutants) replace single object files of them.
+option(GRAFTD_MUTANTS "Build the libraries that the mutation tests need" OFF)
+set(graftd_not_unity store)
+if(GRAFTD_MUTANTS)
+  list(APPEND graftd_not_unity core/kv core/raft core/replica store/log store/state net/places)
+endif()
+
+# Modules that parse command lines and print results. -O2 takes half as long again to compile them
+# and gains nothing that a user could notice.
+set(graftd_cold cmd cmd/backup cmd/cert cmd/chaos cmd/cli cmd/client cmd/migrate cmd/shell cmd/vizor)
+set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  list(APPEND graftd_cold_options -Wno-maybe-uninitialized) # false positives at -O1
 endif()
 
 set(outside_store SQLite::SQLite3 Threads::Threads)
@@ -21,18 +29,31 @@ function(graftd_library name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
   string(REGEX REPLACE "/.*" "" top ${folder})
-  if(NOT folder IN_LIST graftd_apart)
-    # spdlog costs as much as a room, and nobody else includes it.
-    set(alone ${sources})
-    list(FILTER alone INCLUDE REGEX "/cmd/.*/log\\.cpp$")
-    list(REMOVE_ITEM sources ${alone})
-    graftd_join(sources ${name})
-    list(APPEND sources ${alone})
+  if(NOT folder IN_LIST graftd_not_unity)
+    # This file alone includes spdlog, which takes as long to compile as the rest of its module.
+    set(logging ${sources})
+    list(FILTER logging INCLUDE REGEX "/cmd/node/log\\.cpp$")
+    list(REMOVE_ITEM sources ${logging})
+    graftd_unity(sources ${name})
+    set_property(SOURCE ${logging} PROPERTY COMPILE_OPTIONS ${graftd_cold_options})
+    list(APPEND sources ${logging})
   endif()
   if(sources)
     add_library(${name} STATIC ${sources})
     target_link_libraries(${name} PRIVATE graftd_settings PUBLIC ${ARGN} ${outside_${top}}
                                                                 ${outside_${name}})
+    if(folder IN_LIST graftd_cold)
+      target_compile_options(${name} PRIVATE ${graftd_cold_options})
+    endif()
+    if(top MATCHES "core|store" OR folder MATCHES "net/places|net/access")
+      set(headers std)
+    elseif(top STREQUAL "net" OR ARGN MATCHES "graftd_net_|graftd_cmd_cli")
+      set(headers asio)
+    else()
+      set(headers json)
+    endif()
+    set_property(TARGET ${name} PROPERTY GRAFTD_HEADERS ${headers})
+    graftd_precompile(${name} ${headers})
   else()
     add_library(${name} INTERFACE)
   endif()

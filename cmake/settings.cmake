@@ -24,8 +24,12 @@ target_compile_options(
             -Wextra-semi
             -Wno-missing-field-initializers # g++ 12 means designated initialisers with it
             $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict> # false alarms on text + text (GCC 105329)
-            $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow> # of another file, where they are joined
+            $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow> # false positives in unity builds
             -Werror)
+
+# By default GCC collects its garbage whenever its heap has doubled beyond 128 MiB, which costs a
+# large translation unit a quarter of its time. The unit is KiB.
+target_compile_options(graftd_settings INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=786432>)
 
 if(GRAFTD_SANITIZE STREQUAL "address")
   set(sanitizers -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)

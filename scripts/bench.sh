@@ -8,7 +8,7 @@ repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
 case " $* " in *' --help '*) exec python3 test/bench/compare.py --help ;; esac
 
-scripts/install-deps.sh --bench
+scripts/install-deps.sh bench
 cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
 exec python3 test/bench/compare.py "$@"

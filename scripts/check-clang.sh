@@ -23,6 +23,8 @@ list_commands() {
   python3 - "$commands" "${built[@]/#/$repository/build/}" <<'PYTHON'
 import glob, json, re, shlex, sys
 for one in json.load(open(sys.argv[1])):
+    if "cmake_pch" in one["file"]:
+        continue
     words = shlex.split(one["command"])
     words[0] = "clang++"
     at = words.index("-o")
@@ -32,7 +34,7 @@ for one in json.load(open(sys.argv[1])):
         continue
     for at in reversed([i for i, word in enumerate(words) if word.endswith("/cmake_pch.hxx")]):
         del words[at - 1 : at + 1]
-    left_out = r"-M|.*\.o\.d$|.*\.o$|-Winvalid-pch$"
+    left_out = r"-M|.*\.o\.d$|.*\.o$|-Winvalid-pch$|--param="
     words = [word for word in words if not re.match(left_out, word)]
     print(one["directory"] + "\t" + shlex.join(words + ["-Wno-shadow", "-Wno-unknown-warning-option", "-fsyntax-only"]))
 PYTHON

@@ -78,7 +78,7 @@ my @numbers = (
   [$doc, "N seeds on the model of a disk", played("seeds")],
   [$doc, "N on the real store", played("seeds_storage")],
   [$checks, "Of the bugs in `test/mutants`, N break a property", scalar(@seen_by_vizor)],
-  [$checks, "`ctest` plays N of them", played("seeds_stream")]);
+  [$checks, "The suite `sim-full` plays N of them", played("seeds_stream")]);
 
 my %documents;
 for (@numbers) {

@@ -96,11 +96,10 @@ check_ports() {
 
 build_graftd() {
   "$repository/scripts/install-deps.sh" || exit 1
-  cmake -S "$repository" --preset release >"$data/build.log" 2>&1 &&
-    cmake --build "$repository/build/release" --target graftd >>"$data/build.log" 2>&1 || {
-    tail -n 20 "$data/build.log" >&2
-    fail 'graftd could not be built; the end of the log is above'
-  }
+  say 'Building graftd. The first build takes about five minutes on two cores.'
+  { cmake -S "$repository" --preset release --log-level=WARNING >/dev/null &&
+    cmake --build "$repository/build/release" --target graftd; } ||
+    fail 'the build failed; the errors are above'
   build=$repository/build/release
 }
 

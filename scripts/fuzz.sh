@@ -3,22 +3,19 @@
 # (http), those of etcd's clients (etcd), peer streams (frames), stored rows (rows), what vizor is sent
 # (events). An input that crashes is kept as build/fuzz/found/NAME-*; put it into the archive when it is
 # mended.
-# Usage: scripts/fuzz.sh [--seconds N] [--only-build] [NAME...]
+# Usage: scripts/fuzz.sh [--seconds N] [NAME...]
 #   --seconds N    for each (default 8), two at a time
-#   --only-build   and run nothing
 # It is built without optimising, which is quick to build and tries few inputs. For a long hunt,
 # write -O1 into the preset fuzz.
 set -u
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
 cd "$repository" || exit 1
 seconds=8
-only_build=false
 names=()
 while [ $# -gt 0 ]; do
   case "$1" in
     --seconds) seconds=${2:?'fuzz: --seconds needs a number'} && shift ;;
-    --only-build) only_build=true ;;
-    -*) echo "fuzz: there is no option $1; there are --seconds and --only-build" >&2 && exit 2 ;;
+    -*) echo "fuzz: unknown option $1; the only option is --seconds" >&2 && exit 2 ;;
     *) names+=("$1") ;;
   esac
   shift
@@ -30,9 +27,7 @@ for name in "${names[@]}"; do
 done
 
 cmake --preset fuzz >/dev/null || exit 1
-cmake --build --preset fuzz --target "${names[@]/#/fuzz_}" 2>&1 | tail -n 20
-[ "${PIPESTATUS[0]}" -eq 0 ] || exit 1
-! $only_build || exit 0
+cmake --build --preset fuzz --target "${names[@]/#/fuzz_}" || exit 1
 mkdir -p build/fuzz/found
 
 # What is new goes into build/, never into the tree. The log's last lines tell why one failed.

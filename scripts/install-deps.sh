@@ -1,89 +1,104 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that are missing, and nothing when none is.
-# Usage: scripts/install-deps.sh [--test | --all | --package | --bench]
-#   --test    also what scripts/test.sh --quick needs
-#   --all     also qemu, Docker's engine, debootstrap, lintian, hashicorp/raft and Prometheus, for all
-#             of scripts/test.sh
-#   --package what is built, and what scripts/package.sh needs
-#   --bench   what is built, what scripts/bench.sh compares with, and what graftd_bench is made of
+# Installs the Debian packages that building graftd needs, and those of each named group. Does
+# nothing if all of them are installed already.
+# Usage: scripts/install-deps.sh [GROUP...]
+#   quick      unit tests and lint
+#   e2e        end-to-end tests and the executed documentation
+#   ui         tests of the web UI
+#   clang      sanitizers and fuzzers
+#   machines   tests in Docker, qemu and fresh Debian systems
+#   programs   Patroni and etcd client libraries
+#   package    scripts/package.sh
+#   bench      scripts/bench.sh
 set -eu
 
-build=(g++ cmake ninja-build ccache libcli11-dev libboost1.81-dev libboost-json1.81-dev
+required=(g++ cmake ninja-build ccache libcli11-dev libboost1.81-dev libboost-json1.81-dev
   libsqlite3-dev libspdlog-dev libfmt-dev doctest-dev zlib1g-dev libprotobuf-dev protobuf-compiler
   libnghttp2-dev libssl-dev esbuild zopfli)
-test=(nodejs npm chromium python3 curl iproute2 nftables clang
-  libclang-rt-14-dev clang-format procps libtcmalloc-minimal4 zsh fish mandoc openssl sslscan tcpdump)
-machines=(docker.io iptables debootstrap qemu-system-x86 busybox-static cpio util-linux)
-packaging=(debhelper)
-others=(etcd-server etcd-client lintian golang-go golang-github-hashicorp-raft-dev prometheus)
-bench=(etcd-server wrk python3 libbenchmark-dev)
-
-wanted=("${build[@]}")
-case "${1:-}" in
-  '') ;;
-  --test) wanted+=("${test[@]}") ;;
-  --all) wanted+=("${test[@]}" "${machines[@]}" "${packaging[@]}" "${others[@]}") ;;
-  --package) wanted+=("${packaging[@]}") ;;
-  --bench) wanted+=("${bench[@]}") ;;
-  *)
-    echo "install-deps: there is no option $1; there are --test, --all, --package and --bench" >&2
-    exit 2
-    ;;
-esac
+# If one of these cannot be installed, the tests that need it are skipped.
+optional=()
+for group in "$@"; do
+  case $group in
+    quick)
+      required+=(python3 perl git clang-format iproute2 nftables procps)
+      optional+=(mold libtcmalloc-minimal4)
+      ;;
+    e2e)
+      required+=(python3 curl iproute2 nftables procps openssl nodejs)
+      optional+=(zsh fish mandoc sslscan tcpdump etcd-server etcd-client prometheus golang-go
+        golang-github-hashicorp-raft-dev)
+      ;;
+    ui) required+=(nodejs npm chromium) ;;
+    clang) required+=(clang libclang-rt-14-dev) ;;
+    machines)
+      optional+=(docker.io iptables debootstrap qemu-system-x86 busybox-static cpio util-linux
+        debhelper lintian)
+      ;;
+    programs) optional+=(patroni python3-etcd postgresql python3-etcd3gw nodejs npm) ;;
+    package) required+=(debhelper) ;;
+    bench) required+=(etcd-server wrk python3 libbenchmark-dev) ;;
+    *)
+      echo "install-deps: unknown group \"$group\"; the groups are listed at the top of $0" >&2
+      exit 2
+      ;;
+  esac
+done
 
 if ! command -v dpkg-query >/dev/null; then
-  echo "install-deps: this is no Debian; install by hand what corresponds to: ${wanted[*]}" >&2
+  echo "install-deps: this system is not Debian; install the equivalents of these packages:" \
+    "${required[*]} ${optional[*]}" >&2
   exit 1
 fi
 
-# A tool may have come another way than by the package of its name (Node.js with npm, for one).
-declare -A tool_of=([g++]=g++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache [nodejs]=node
+# A program may have been installed by other means than its Debian package.
+declare -A program_of=([g++]=g++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache [nodejs]=node
   [npm]=npm [chromium]=chromium [python3]=python3 [curl]=curl [iproute2]=tc [nftables]=nft
   [clang]=clang++ [clang-format]=clang-format [procps]=ps [docker.io]=dockerd [iptables]=iptables
-  [etcd-server]=etcd [wrk]=wrk [debootstrap]=debootstrap [qemu-system-x86]=qemu-system-x86_64 [cpio]=cpio
-  [prometheus]=promtool)
+  [etcd-server]=etcd [wrk]=wrk [debootstrap]=debootstrap [qemu-system-x86]=qemu-system-x86_64
+  [cpio]=cpio [prometheus]=promtool [git]=git)
 is_installed() {
-  local tool=${tool_of[$1]:-}
+  local program=${program_of[$1]:-}
   [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ] ||
-    { [ -n "$tool" ] && PATH=$PATH:/usr/sbin:/sbin command -v "$tool" >/dev/null; }
+    { [ -n "$program" ] && PATH=$PATH:/usr/sbin:/sbin command -v "$program" >/dev/null; }
 }
 
-missing=()
-for package in "${wanted[@]}"; do
-  is_installed "$package" || missing+=("$package")
-done
-[ ${#missing[@]} -gt 0 ] || exit 0
+# Prints those of the packages that are not installed, one per line.
+missing() {
+  local package
+  for package in "$@"; do
+    is_installed "$package" || echo "$package"
+  done | sort -u
+}
+mapfile -t required < <(missing "${required[@]}")
+mapfile -t optional < <(missing "${optional[@]}")
+[ $((${#required[@]} + ${#optional[@]})) -gt 0 ] || exit 0
+
+warn_skipped() { echo "install-deps: tests that need these packages will be skipped: $*" >&2; }
 
 as_root=()
 if [ "$(id -u)" -ne 0 ]; then
-  if ! command -v sudo >/dev/null || ! sudo -n true 2>/dev/null && [ ! -t 0 ]; then
-    echo "install-deps: missing are ${missing[*]}; they need root: apt-get install ${missing[*]}" >&2
+  if command -v sudo >/dev/null && { [ -t 0 ] || sudo -n true 2>/dev/null; }; then
+    as_root=(sudo)
+  elif [ ${#required[@]} -eq 0 ]; then
+    warn_skipped "${optional[@]}"
+    exit 0
+  else
+    echo "install-deps: cannot install packages without root or sudo. Run this as root:" >&2
+    echo "  apt-get install --no-install-recommends ${required[*]} ${optional[*]}" >&2
     exit 1
   fi
-  as_root=(sudo)
 fi
 
-echo "install-deps: installing ${missing[*]}"
-export DEBIAN_FRONTEND=noninteractive
-install() { "${as_root[@]}" apt-get install -q -y --no-install-recommends "$@"; }
+install() {
+  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
+}
+echo "install-deps: installing ${required[*]} ${optional[*]}"
 "${as_root[@]}" apt-get update -q
-if install "${missing[@]}"; then
-  exit 0
-fi
-# What the emulated machine, the engine, the package and the other program need may be missing: those
-# tests are skipped then.
-needed=()
-for package in "${missing[@]}"; do
-  case " ${machines[*]} ${packaging[*]} ${others[*]} " in
-    *" $package "*) ;;
-    *) needed+=("$package") ;;
-  esac
-done
-if [ ${#needed[@]} -gt 0 ] && ! install "${needed[@]}"; then
-  echo "install-deps: apt-get could not install ${needed[*]}; what it says is above" >&2
+! install "${required[@]}" "${optional[@]}" || exit 0
+if ! install "${required[@]}"; then
+  echo "install-deps: apt-get could not install ${required[*]}; see its output above" >&2
   exit 1
 fi
-for package in "${missing[@]}"; do
-  is_installed "$package" || install "$package" || echo "install-deps: $package could not be" \
-    'installed; the tests that need it will be skipped' >&2
+for package in "${optional[@]}"; do
+  install "$package" || warn_skipped "$package"
 done

@@ -24,13 +24,13 @@ while [ $# -gt 0 ]; do
   shift
 done
 if [ -z "$binary" ]; then
-  scripts/install-deps.sh --package
+  scripts/install-deps.sh package
   cmake --preset release >/dev/null
   cmake --build --preset release --target graftd
   binary=build/release/graftd
 fi
 [ -x "$binary" ] || fail "there is no program $binary"
-command -v dh >/dev/null || fail 'debhelper is missing; scripts/install-deps.sh --package installs it'
+command -v dh >/dev/null || fail 'debhelper is missing; scripts/install-deps.sh package installs it'
 
 # describe FILE ARGUMENT...: what the program says about itself.
 describe() {

@@ -5,7 +5,7 @@
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
-scripts/install-deps.sh --test
+scripts/install-deps.sh e2e ui
 cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
 [ -n "$(fc-list Inter)" ] ||

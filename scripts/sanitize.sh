@@ -2,25 +2,13 @@
 # Builds with sanitizers and runs the suites that fit them: address and undefined behaviour for the
 # unit tests, the stories and the simulator, on the model of a disk and on the real store; thread
 # for what has threads, and for real nodes.
-# Usage: scripts/sanitize.sh [--short] [--only-build] [address|thread]...     (both if none is named)
-#   --short        what scripts/test.sh has time for: address without what has sockets, thread for net
-#   --only-build   and run nothing
+# Usage: scripts/sanitize.sh [address|thread]...     (both if none is named)
 # Ends with "N passed, N failed"; exit code 1 if one failed. What a suite printed is in
 # build/asan/NAME.log or build/tsan/NAME.log.
 set -u
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
 cd "$repository" || exit 1
 
-short=false
-only_build=false
-while [[ ${1:-} = --* ]]; do
-  case $1 in
-    --short) short=true ;;
-    --only-build) only_build=true ;;
-    *) echo "sanitize: there is no option $1; there are --short and --only-build" >&2 && exit 2 ;;
-  esac
-  shift
-done
 kinds=("$@")
 [ ${#kinds[@]} -gt 0 ] || kinds=(address thread)
 for kind in "${kinds[@]}"; do
@@ -50,8 +38,7 @@ suite() {
 build() {
   local preset=$1
   shift
-  cmake --preset "$preset" >/dev/null && cmake --build --preset "$preset" --target "$@" 2>&1 | tail -n 20
-  [ "${PIPESTATUS[0]}" -eq 0 ] && return
+  cmake --preset "$preset" >/dev/null && cmake --build --preset "$preset" --target "$@" && return
   echo "sanitize: the build of $preset failed" >&2
   exit 1
 }
@@ -65,20 +52,18 @@ tests_of() {
 }
 
 address() {
-  local at=build/asan name units targets=(sim_test graftd_scenarios graftd_sim)
-  mapfile -t units < <(tests_of core store $($short || echo net viz cmd))
+  local at=build/asan name units targets=(sim_test sim_lessons_test graftd_scenarios graftd_sim)
+  mapfile -t units < <(tests_of core store net viz cmd)
   export ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1
   export UBSAN_OPTIONS=print_stacktrace=1
-  $short || targets+=(sim_lessons_test) # it needs all of vizor
   build asan "${units[@]}" "${targets[@]}"
-  ! $only_build || return 0
   # Thousands of forks of a watched process take an hour; what they try, the seeds below try too.
   for name in "${units[@]}"; do
     suite $at "$name" "$at/test/$name" \
       --source-file-exclude='*enumeration_test*,*failing_disk_test*,*/log/crash_test*'
   done
   suite $at sim_test $at/test/sim/sim_test
-  $short || suite $at sim_lessons_test $at/test/sim/sim_lessons_test
+  suite $at sim_lessons_test $at/test/sim/sim_lessons_test
   suite $at stories $at/graftd_scenarios test/scenarios
   suite $at seeds $at/graftd_sim --seeds 1..100 --seconds 60 --jobs 2 --within 60
   suite $at seeds_real_store $at/graftd_sim --storage real --seeds 1..100 --seconds 25 --jobs 2 --within 60
@@ -86,22 +71,19 @@ address() {
 
 # The sanitizer wants its memory where a random layout may have put something else.
 thread() {
-  local at=build/tsan name units targets=() still=()
-  mapfile -t units < <(tests_of net $($short || echo viz cmd))
+  local at=build/tsan name units still=()
+  mapfile -t units < <(tests_of net viz cmd)
   setarch -R true 2>/dev/null && still=(setarch -R)
   export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
-  $short || targets+=(graftd)
-  build tsan "${units[@]}" "${targets[@]}"
-  ! $only_build || return 0
+  build tsan "${units[@]}" graftd
   for name in "${units[@]}"; do
     suite $at "$name" "${still[@]}" "$at/test/$name"
   done
-  $short || suite $at nodes "${still[@]}" python3 test/e2e/run.py --graftd $at/graftd basics
+  suite $at nodes "${still[@]}" python3 test/e2e/run.py --graftd $at/graftd basics
 }
 
 for kind in "${kinds[@]}"; do
   $kind
 done
-! $only_build || exit 0
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -6,7 +6,7 @@ set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
 case " $* " in *' --help '*) exec python3 test/soak/soak.py --help ;; esac
-scripts/install-deps.sh --test
+scripts/install-deps.sh e2e
 cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
 exec python3 test/soak/soak.py "$@"

@@ -147,7 +147,7 @@ check_format() {
   mapfile -t files < <(matching '\.(cpp|hpp)$')
   [ ${#files[@]} -gt 0 ] || return 0
   if ! command -v clang-format >/dev/null; then
-    report 'scripts/tidy.sh:1: clang-format is missing; run scripts/install-deps.sh --test'
+    report 'scripts/tidy.sh:1: clang-format is missing; run scripts/install-deps.sh quick'
     return 0
   fi
   while IFS= read -r hit; do

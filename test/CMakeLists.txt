@@ -1,49 +1,55 @@
-# Fifty programs are linked here; gold is the quicker linker.
+# The test programs. Each test has a label, which names its suite in scripts/test.sh (test/run.py).
+
+# Fifty programs are linked here, and mold links them several times faster than the default linker.
 include(CheckLinkerFlag)
-check_linker_flag(CXX -fuse-ld=gold GRAFTD_HAS_GOLD)
+check_linker_flag(CXX -fuse-ld=mold GRAFTD_HAS_MOLD)
 set(linker -fuse-ld=bfd)
-if(GRAFTD_HAS_GOLD AND NOT GRAFTD_SANITIZE)
-  set(linker -fuse-ld=gold)
+if(GRAFTD_HAS_MOLD AND NOT GRAFTD_SANITIZE)
+  set(linker -fuse-ld=mold)
   add_link_options(${linker})
 endif()
 
-add_library(graftd_test_main OBJECT main.cpp)
-target_link_libraries(graftd_test_main PRIVATE graftd_settings PUBLIC doctest::doctest)
-# No try block around each CHECK: an exception fails the whole test case, and it builds a quarter faster.
-target_compile_definitions(graftd_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+# The code under test is optimized. The tests themselves are not, which halves their compile time.
+add_library(graftd_test_settings INTERFACE)
+target_link_libraries(graftd_test_settings INTERFACE doctest::doctest)
+target_compile_options(graftd_test_settings INTERFACE -O0 -U_FORTIFY_SOURCE)
+# Omits the try block around each CHECK, so an exception fails the whole test case.
+target_compile_definitions(graftd_test_settings INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 
-# graftd_add_test(NAME SOURCE... LIBRARIES LIBRARY...)
+add_library(graftd_test_main OBJECT main.cpp)
+target_link_libraries(graftd_test_main PRIVATE graftd_settings graftd_test_settings)
+target_compile_definitions(graftd_test_main PRIVATE GRAFTD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+
+# graftd_add_test(NAME SOURCE... [HEADERS SET] LIBRARIES LIBRARY...)
+# Adds a doctest program. SET is a set of precompiled headers (cmake/precompiled.cmake).
 function(graftd_add_test name)
-  cmake_parse_arguments(arg "" "" "LIBRARIES" ${ARGN})
+  cmake_parse_arguments(arg "" "HEADERS" "LIBRARIES" ${ARGN})
   # A variable of one test may be named like a constant of another.
-  graftd_join(arg_UNPARSED_ARGUMENTS ${name} -Wno-shadow -Wshadow=local)
+  graftd_unity(arg_UNPARSED_ARGUMENTS ${name} -Wno-shadow -Wshadow=local)
   add_executable(${name} ${arg_UNPARSED_ARGUMENTS})
-  target_link_libraries(${name} PRIVATE graftd_settings graftd_test_main ${arg_LIBRARIES})
-  # What is tested is optimised in full; the tests themselves need not be, and build a third faster.
-  if(GRAFTD_SANITIZE)
-    target_compile_options(${name} PRIVATE -O0)
-  else()
-    target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+  target_link_libraries(${name} PRIVATE graftd_settings graftd_test_settings graftd_test_main
+                                        ${arg_LIBRARIES})
+  if(NOT arg_HEADERS)
+    set(arg_HEADERS std)
   endif()
-  # GCC 12 takes copies of short strings for too long, and parts of std::regex for uninitialised.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(${name} PRIVATE -Wno-array-bounds -Wno-stringop-overflow -Wno-maybe-uninitialized)
-  endif()
-  target_compile_definitions(
-    ${name} PRIVATE GRAFTD_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-                    GRAFTD_SHARED_DIR="${PROJECT_SOURCE_DIR}/../shared")
+  graftd_precompile(${name} ${arg_HEADERS} TEST)
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS unit)
 endfunction()
 
-# The tests of a room are all that lie in the folder of the same name, and one program: cmd/chaos is
-# tested by build/release/test/cmd_chaos_test. What is named besides are sources that it borrows from
-# the tests of other rooms.
+# graftd_test_room(MODULE [SOURCE...] [LIBRARIES LIBRARY...])
+# Builds all sources in test/MODULE as one program: cmd/chaos is tested by test/cmd_chaos_test in the
+# build folder. SOURCE names fixtures that belong to the tests of other modules.
 function(graftd_test_room room)
   cmake_parse_arguments(arg "" "" "LIBRARIES" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
   string(REPLACE "/" "_" name ${room})
-  graftd_add_test(${name}_test ${sources} ${arg_UNPARSED_ARGUMENTS} LIBRARIES graftd_${name}
-                  ${arg_LIBRARIES})
+  set(headers "")
+  if(room MATCHES "/")
+    get_target_property(headers graftd_${name} GRAFTD_HEADERS)
+  endif()
+  graftd_add_test(${name}_test ${sources} ${arg_UNPARSED_ARGUMENTS} HEADERS ${headers}
+                  LIBRARIES graftd_${name} ${arg_LIBRARIES})
 endfunction()
 
 graftd_test_room(core)
@@ -109,8 +115,8 @@ if(GRAFTD_SANITIZE STREQUAL "fuzz")
   add_subdirectory(fuzz)
 endif()
 
-# Planted bugs, each of which some test has to catch: the proof that the tests bite.
-if(NOT GRAFTD_SANITIZE)
+# Mutation tests: every bug in test/mutants must be caught by a scenario or by the simulator.
+if(GRAFTD_MUTANTS)
   set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_sim_lib>
                 $<TARGET_FILE:graftd_net_places>)
   foreach(top viz core store)
@@ -126,32 +132,10 @@ if(NOT GRAFTD_SANITIZE)
       ${CMAKE_CXX_COMPILER} "$<JOIN:$<TARGET_OBJECTS:graftd_scenarios>,:>"
       "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lboost_json:-lsqlite3:-lz")
   # Whether the simulator catches what a story has caught is measured by hand.
-  set_tests_properties(mutants PROPERTIES LABELS mutants TIMEOUT 1800 ENVIRONMENT
-                                          MUTANT_SEEDS_BESIDE=0)
+  set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 1800
+                                          ENVIRONMENT MUTANT_SEEDS_BESIDE=0)
 endif()
-# Who changes the code that a bug is planted in is told within a second.
+# Checks within a second that every mutant still applies to the code.
 add_test(NAME mutants_fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh ${PROJECT_SOURCE_DIR}
                                   ${CMAKE_CURRENT_BINARY_DIR}/planted_fit)
-
-find_package(Python3 COMPONENTS Interpreter)
-if(Python3_FOUND)
-  add_test(NAME e2e COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/e2e/run.py --graftd
-                            $<TARGET_FILE:graftd>)
-  # It measures time, so it runs alone.
-  set_tests_properties(e2e PROPERTIES LABELS e2e RUN_SERIAL ON TIMEOUT 900)
-endif()
-
-# The documents against the program. Their commands run in namespaces, which not every machine allows.
-if(Python3_FOUND AND NOT GRAFTD_SANITIZE)
-  set(docs Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/docs/run.py --graftd
-           $<TARGET_FILE:graftd>)
-  add_test(NAME docs COMMAND ${docs} links flags)
-  add_test(NAME docs_commands COMMAND ${docs} commands)
-  add_test(NAME docs_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/docs/run_test.py)
-  set_tests_properties(docs_commands PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 240)
-endif()
-
-# The house rules that no compiler checks; the tests' names and docs/internals/reliability.md agree.
-foreach(check tidy tidy_test check-reliability check-reliability_test)
-  add_test(NAME ${check} COMMAND ${PROJECT_SOURCE_DIR}/scripts/${check}.sh)
-endforeach()
+set_tests_properties(mutants_fit PROPERTIES LABELS lint)

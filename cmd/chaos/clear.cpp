@@ -9,20 +9,22 @@
 namespace graftd::chaos {
 namespace {
 
-Step act(std::vector<std::string> words) { return {.command = {.words = std::move(words)}}; }
+Step command_step(std::vector<std::string> words) {
+  return {.command = {.words = std::move(words)}};
+}
 
 // Roots with our handles, and our ifb device.
 std::vector<Step> leftovers(Host& host) {
   std::vector<Step> steps;
   for (const QdiscReport& report : read_qdiscs(host, "")) {
     if (report.root && is_ours(report.qdisc) && report.device != ifb_device) {
-      steps.push_back(
-          act({"tc", "qdisc", "del", "dev", report.device, "root", "handle", report.qdisc.handle}));
+      steps.push_back(command_step(
+          {"tc", "qdisc", "del", "dev", report.device, "root", "handle", report.qdisc.handle}));
     }
   }
   const std::vector<std::string> devices = host.devices();
   if (std::ranges::find(devices, ifb_device) != devices.end()) {
-    steps.push_back(act({"ip", "link", "del", std::string(ifb_device)}));
+    steps.push_back(command_step({"ip", "link", "del", std::string(ifb_device)}));
   }
   return steps;
 }

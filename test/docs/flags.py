@@ -34,8 +34,10 @@ class Command:
 
 
 def help_of(program, path):
+    # `client put KEY --help` is a write. It must fail quickly and reach no cluster of the developer.
+    environment = {**os.environ, "GRAFTD_ENDPOINTS": "127.0.0.1:1", "GRAFTD_TIMEOUT": "10ms"}
     try:
-        result = subprocess.run([program, *path, "--help"], capture_output=True, text=True,
+        result = subprocess.run([program, *path, "--help"], capture_output=True, text=True, env=environment,
                                 stdin=subprocess.DEVNULL, timeout=20, check=False)
     except subprocess.TimeoutExpired:  # a word that is no subcommand, and was taken for a file
         return ""

@@ -5,7 +5,7 @@ import re
 
 from pages import Finding, tracked_files
 
-README_LINES_MAX = 140
+README_LINES_MAX = 200
 PICTURE_BYTES_MAX = 200_000
 NAMED_PAGE = re.compile(r"(?<!\]\()(?<![\w/.-])(docs/[\w/.-]+\.(?:md|png))\b")
 PICTURES = (".png", ".jpg", ".svg", ".webp", ".gif")

@@ -106,8 +106,8 @@ class Documents(unittest.TestCase):
         self.expect("docs/lost.md:1: no link leads here", "links")
 
     def test_a_long_readme(self):
-        self.write("README.md", README + "\n" * 140)
-        self.expect("140 are the limit", "links")
+        self.write("README.md", README + "\n" * 200)
+        self.expect("200 are the limit", "links")
 
     def test_commands_that_hide_in_a_block_of_text(self):
         self.write("README.md", README + "\n```text\ngraftd node -id a\n```\n")

@@ -22,7 +22,7 @@ def why_impossible():
     if not any(group.gr_name == "docker" for group in grp.getgrall()):
         missing.append("the group docker")
     if missing:
-        return f"{', '.join(missing)} missing; scripts/install-deps.sh --all installs docker.io"
+        return f"{', '.join(missing)} missing; scripts/install-deps.sh machines installs docker.io"
     return ""
 
 

@@ -41,7 +41,7 @@ def make_root():
         raise Impossible("machines need root")
     missing = [tool for tool in NEEDED if not shutil.which(tool)]
     if missing:
-        raise Impossible(f"{', '.join(missing)} missing; scripts/install-deps.sh --all installs it")
+        raise Impossible(f"{', '.join(missing)} missing; scripts/install-deps.sh machines installs it")
     if os.path.isdir(ROOT):
         return
     new = ROOT + ".new"

@@ -66,7 +66,7 @@ def nodes_on_page(machine):
 def step_01_it_is_made(options):
     shutil.rmtree(OUTPUT, ignore_errors=True)
     if not shutil.which("dh"):
-        raise Impossible("debhelper is missing; scripts/install-deps.sh --all installs it")
+        raise Impossible("debhelper is missing; scripts/install-deps.sh machines installs it")
     run(os.path.join(REPOSITORY, "scripts", "package.sh"), "--binary", options.graftd,
         timeout=600)
     size = os.path.getsize(package())
@@ -77,7 +77,7 @@ def step_01_it_is_made(options):
 
 def step_02_lintian_has_no_objection(_):
     if not shutil.which("lintian"):
-        raise Impossible("lintian is missing; scripts/install-deps.sh --all installs it")
+        raise Impossible("lintian is missing; scripts/install-deps.sh machines installs it")
     print(run("lintian", "--allow-root", "--fail-on", "error,warning", package()), end="")
 
 

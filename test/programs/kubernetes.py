@@ -3,7 +3,7 @@
 
 Usage: test/programs/kubernetes.py [--objects N] [--tls]
 Takes kube-apiserver and openssl from PATH, and graftd from GRAFTD or build/release. Without them it
-says so loudly and ends with 77. It is no part of scripts/test.sh.
+says so loudly and ends with 77.
 """
 
 import argparse

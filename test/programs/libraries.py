@@ -3,7 +3,7 @@
 
 Usage: test/programs/libraries.py
 Needs Debian's python3-etcd3gw, and npm's etcd3 where NODE_PATH leads. What is missing is skipped
-loudly, and the whole then ends with 77. It is no part of scripts/test.sh.
+loudly, and the whole then ends with 77.
 """
 
 import importlib.util

@@ -3,7 +3,7 @@
 
 Usage: test/programs/patroni_cluster.py
 Needs Debian's patroni, python3-etcd and postgresql; without them it says so loudly and ends with 77.
-Takes graftd from GRAFTD or build/release. It is no part of scripts/test.sh.
+Takes graftd from GRAFTD or build/release.
 """
 
 import contextlib

@@ -107,7 +107,7 @@ int run_program(int count, char** words) {
       failed += (apart ? play_apart(file) : play(file, rewrite)) ? 0 : 1;
     }
   }
-  std::printf("%d stories, %d of them went otherwise\n", played, failed);
+  std::printf("scenarios: %d passed, %d failed\n", played - failed, failed);
   if (played == 0) {
     std::printf(
         "usage: graftd_scenarios [--rewrite|--apart] STORY|FOLDER...\n"

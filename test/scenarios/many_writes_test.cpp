@@ -56,7 +56,8 @@ deliver *>n0)");
 // A state of 40 keys goes to n2 in parts of one key, and 2000 writes of 1 KB are made in each round
 // trip: 80 MB until n2 has the state. All other limits are the default ones, by which n2 could be
 // sent 16 MB in a round trip, much more than is written.
-TEST_CASE("S4: a follower is sent the state once, then what was written meanwhile") {
+TEST_CASE("S4: a follower is sent the state once, then what was written meanwhile" *
+          doctest::test_suite("slow")) {
   Commands story;
   const std::string value(1000, 'v');
   int written = 0;

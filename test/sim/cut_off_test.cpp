@@ -60,7 +60,8 @@ bool starts_after_a_cut(std::uint64_t seed, std::uint64_t call) {
 }  // namespace
 
 // The remains of a long one lie behind those of a shorter one, unless each start makes the WAL new.
-TEST_CASE("D4: a node starts after cuts that each tore a shorter write") {
+TEST_CASE("D4: a node starts after cuts that each tore a shorter write" *
+          doctest::test_suite("slow")) {
   install_memory_vfs(2);
   std::uint64_t torn = 0;
   Random chance(1);

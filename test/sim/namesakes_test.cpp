@@ -4,7 +4,7 @@
 
 namespace graftd::sim {
 
-TEST_CASE("M21: nobody gets the name of a healthy member") {
+TEST_CASE("M21: nobody gets the name of a healthy member" * doctest::test_suite("slow")) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
     Plan plan = draw_plan(seed, std::chrono::seconds(60));

@@ -213,7 +213,8 @@ void judge(const Contents& found,
 
 }  // namespace
 
-TEST_CASE("D3, D14: files damaged by the thousand are refused, or nothing in them is wrong") {
+TEST_CASE("D3, D14: files damaged by the thousand are refused, or nothing in them is wrong" *
+          doctest::test_suite("slow")) {
   alarm(seconds_max);
   const Album album = album_of_a_life();
   const Scratch scratch;

@@ -1,6 +1,7 @@
 #include "store/data_directory.hpp"
 
 #include "test/store/scratch.hpp"
+#include "test/support.hpp"
 
 #include <doctest/doctest.h>
 
@@ -77,7 +78,7 @@ TEST_CASE("missing parents are made, and open to others as usual") {
 
 TEST_CASE("a volume of root that is open to a group is used with a warning") {
   if (geteuid() != 0) {
-    MESSAGE("SKIPPED: giving directories away takes root");
+    test::skip("chown requires root");
     return;
   }
   const Scratch scratch;
@@ -150,7 +151,7 @@ TEST_CASE("a read-only file system is named as such") {
     const DataDirectory directory(path);
   });
   if (child.exit_code == 77) {
-    MESSAGE("SKIPPED: mounting takes root and CAP_SYS_ADMIN");
+    test::skip("mount requires CAP_SYS_ADMIN");
     return;
   }
   CHECK(child.errors == "cannot use " + path +

@@ -222,11 +222,13 @@ void check_all(DiskFault fault, const std::string& name, bool io_errors) {
 
 }  // namespace
 
-TEST_CASE("D1, D5, S9: the power is cut at each call, and all that was not synced is lost") {
+TEST_CASE("D1, D5, S9: the power is cut at each call, and all that was not synced is lost" *
+          doctest::test_suite("slow")) {
   check_all(DiskFault::bare_power_cut, "nothing unsynced kept", false);
 }
 
-TEST_CASE("D1, D4, D5, S9: the power is cut at each call, and any sectors are lost") {
+TEST_CASE("D1, D4, D5, S9: the power is cut at each call, and any sectors are lost" *
+          doctest::test_suite("slow")) {
   check_all(DiskFault::power_cut, "some sectors kept", false);
 }
 
@@ -234,15 +236,17 @@ TEST_CASE("S9, S11, M14: the process is killed at each call of a first start") {
   check_each(DiskFault::killed, "killed", false, true);
 }
 
-TEST_CASE("D2, D7: each call fails once, and nothing is acknowledged after that") {
+TEST_CASE("D2, D7: each call fails once, and nothing is acknowledged after that" *
+          doctest::test_suite("slow")) {
   check_all(DiskFault::failed_call, "one call fails", true);
 }
 
-TEST_CASE("D2, D7: from each call on all fail") {
+TEST_CASE("D2, D7: from each call on all fail" * doctest::test_suite("slow")) {
   check_all(DiskFault::failed_calls, "all calls fail from there on", true);
 }
 
-TEST_CASE("D7, D8: the disk is full for each write, once or for a while, and all goes on") {
+TEST_CASE("D7, D8: the disk is full for each write, once or for a while, and all goes on" *
+          doctest::test_suite("slow")) {
   check_all(DiskFault::failed_write, "full once", false);
   check_all(DiskFault::no_space, "full for a while", false);
 }

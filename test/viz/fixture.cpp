@@ -1,5 +1,6 @@
 #include "test/viz/fixture.hpp"
 
+#include "test/support.hpp"
 #include "viz/ingest/native.hpp"
 
 #include <boost/json/parse.hpp>
@@ -7,18 +8,16 @@
 #include <doctest/doctest.h>
 
 #include <fstream>
-#include <iostream>
 #include <iterator>
 #include <sstream>
 
 namespace graftd::test {
 
 std::string reference_file(const std::string& path) {
-  std::ifstream stream(std::string(GRAFTD_SHARED_DIR) + "/fixtures/" + path, std::ios::binary);
-  if (!stream) {
-    std::cerr << "SKIPPED: the reference data fixtures/" << path << " is not there\n";
-  }
-  return {std::istreambuf_iterator<char>(stream), {}};
+  std::ifstream stream(source_folder() / "test/fixtures" / path, std::ios::binary);
+  std::string text{std::istreambuf_iterator<char>(stream), {}};
+  REQUIRE_MESSAGE(!text.empty(), "test/fixtures/" << path << " is missing or empty");
+  return text;
 }
 
 std::vector<std::string> lines_of(const std::string& text) {

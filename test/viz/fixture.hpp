@@ -16,7 +16,7 @@ constexpr std::int64_t second_us = 1'000'000;
 
 inline constexpr std::int64_t start_us = 1'700'000'000'000'000;
 
-// A file below the reference data; empty, with a loud line, when it is not there.
+// Returns the contents of a file under test/fixtures. Fails the test if the file is missing.
 std::string reference_file(const std::string& path);
 std::vector<std::string> lines_of(const std::string& text);
 

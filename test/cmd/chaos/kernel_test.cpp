@@ -2,6 +2,7 @@
 #include "cmd/chaos/programs.hpp"
 #include "cmd/chaos/system.hpp"
 #include "test/cmd/chaos/fake_host.hpp"
+#include "test/support.hpp"
 
 #include <doctest/doctest.h>
 
@@ -110,14 +111,16 @@ Verdict in_namespace(const std::function<void(Space&)>& test) {
 }
 
 // Loud when it cannot be tried here.
-void try_for_real(const std::function<void(Space&)>& test) {
-  const Verdict verdict = in_namespace(test);
+constexpr std::string_view skip_prefix = "skip: ";
+
+void try_for_real(const std::function<void(Space&)>& body) {
+  const Verdict verdict = in_namespace(body);
   if (!verdict.entered) {
-    MESSAGE("SKIPPED: no right to make a network namespace (" << verdict.wrong << ")");
+    test::skip("cannot create a network namespace: " + verdict.wrong);
     return;
   }
-  if (verdict.wrong.starts_with("SKIPPED")) {
-    MESSAGE(verdict.wrong);
+  if (verdict.wrong.starts_with(skip_prefix)) {
+    test::skip(verdict.wrong.substr(skip_prefix.size()));
     return;
   }
   CHECK(verdict.wrong == "");
@@ -125,7 +128,7 @@ void try_for_real(const std::function<void(Space&)>& test) {
 
 void skip_unless(const std::string& complaint, const std::string& what) {
   if (!complaint.empty()) {
-    throw Wrong("SKIPPED: " + what + " is not possible here: " + complaint);
+    throw Wrong(std::string(skip_prefix) + what + " is not possible here: " + complaint);
   }
 }
 

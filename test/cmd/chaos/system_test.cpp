@@ -4,6 +4,7 @@
 #include "cmd/chaos/programs.hpp"
 #include "cmd/chaos/record.hpp"
 #include "test/cmd/chaos/fake_host.hpp"
+#include "test/support.hpp"
 
 #include <doctest/doctest.h>
 
@@ -114,7 +115,7 @@ int exit_code_of(pid_t pid) {
 bool may_act() {
   SystemHost host(no_http);
   if (!host.may_change_network()) {
-    MESSAGE("SKIPPED: needs CAP_NET_ADMIN, which this process lacks");
+    test::skip("requires CAP_NET_ADMIN");
     return false;
   }
   return true;

@@ -151,7 +151,8 @@ TEST_CASE("an idle session ends by the time that entries bring, which never goes
   CHECK(bench.denied("b", 1));
 }
 
-TEST_CASE("K6: a million short sessions take bounded memory and none is carried out twice") {
+TEST_CASE("K6: a million short sessions take bounded memory and none is carried out twice" *
+          doctest::test_suite("slow")) {
   Bench bench;
   bench.stamp.sessions_max = 100;
   std::uint64_t refused = 0;

@@ -1,13 +1,13 @@
 #include "core/raft/progress.hpp"
 
 #include "core/random.hpp"
+#include "test/support.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iostream>
 #include <limits>
 #include <map>
 #include <sstream>
@@ -169,14 +169,11 @@ TEST_CASE("an election is won by a majority and lost when none is possible") {
   CHECK(outcome_of(2, 2, 5) == VoteOutcome::pending);
 }
 
-// Plays the data-driven cases of etcd's quorum package (GRAFTD_SHARED_DIR/oracles, where present):
+// Plays the data-driven cases of etcd's quorum package (third-party reference data):
 // commands with the configuration (cfg), a second one for joint quorums (cfgj), and what each voter
 // has reached or answered. Only the result, the last line of a block, is compared.
 
 namespace {
-
-const std::filesystem::path cases =
-    std::filesystem::path(GRAFTD_SHARED_DIR) / "oracles/etcd-raft/quorum";
 
 struct Case {
   std::string command;  // "committed" or "vote"
@@ -317,14 +314,14 @@ std::string result_of(const Case& one) { return one.result.ends_with("âˆž") ? "â
 }  // namespace
 
 TEST_CASE("majorities, alone and joint, commit and vote as etcd's do") {
-  if (!std::filesystem::exists(cases)) {
-    std::cerr << "SKIPPED: no reference cases at " << cases << "\n";
+  const auto cases = test::oracle_folder_or_skip("etcd-raft/quorum");
+  if (!cases) {
     return;
   }
   std::size_t played = 0;
   for (const char* file :
        {"majority_commit.txt", "majority_vote.txt", "joint_commit.txt", "joint_vote.txt"}) {
-    for (const Case& one : read_cases(cases / file)) {
+    for (const Case& one : read_cases(*cases / file)) {
       CAPTURE(file);
       CAPTURE(one.line);
       CHECK(solve(one) == result_of(one));

@@ -16,7 +16,7 @@ from harness import Cluster, Ports, Vizor, chaos, request, run_client, run_graft
 
 def need(program):
     if not shutil.which(program):
-        raise unittest.SkipTest(f"needs {program}: scripts/install-deps.sh --test")
+        raise unittest.SkipTest(f"needs {program}: scripts/install-deps.sh e2e")
 
 
 def connect(port, context):

@@ -147,7 +147,8 @@ TEST_CASE("a vizor that comes late misses nothing that the buffer could hold") {
   CHECK(gaps.all().empty());
 }
 
-TEST_CASE("a vizor that is away too long misses the oldest, and each loss is told once") {
+TEST_CASE("a vizor that is away too long misses the oldest, and each loss is told once" *
+          doctest::test_suite("slow")) {
   FakeVizor vizor(accept_all);
   Gaps gaps;
   EventStreamOptions options = quick();

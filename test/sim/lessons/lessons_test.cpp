@@ -1,4 +1,5 @@
 #include "test/sim/lessons/course.hpp"
+#include "test/support.hpp"
 
 #include <doctest/doctest.h>
 
@@ -146,7 +147,7 @@ TEST_CASE("the cluster needs no more memory after hours, also with a node cut of
   room.wait(std::chrono::minutes(10));
   const std::size_t before = bytes_in_use();
   if (before == 0) {
-    MESSAGE("SKIPPED: this allocator does not tell how much is in use");
+    test::skip("this allocator does not report the bytes in use");
     return;
   }
   room.cluster.run_until(room.cluster.now() + std::chrono::hours(6));

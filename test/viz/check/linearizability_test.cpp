@@ -1,13 +1,13 @@
 #include "viz/check/linearizability.hpp"
 
 #include "core/random.hpp"
+#include "test/support.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iostream>
 #include <map>
 #include <regex>
 #include <sstream>
@@ -22,17 +22,6 @@ using viz::Linearizability;
 using viz::Operation;
 using Kind = viz::OperationKind;
 using enum viz::Linearizability;
-
-const std::filesystem::path porcupine =
-    std::filesystem::path(GRAFTD_SHARED_DIR) / "oracles/porcupine";
-
-bool present(const std::filesystem::path& folder) {
-  if (std::filesystem::exists(folder)) {
-    return true;
-  }
-  std::cerr << "SKIPPED: no reference histories at " << folder << "\n";
-  return false;
-}
 
 Operation read(std::optional<std::string> value, std::uint64_t from, std::uint64_t to) {
   return {.kind = Kind::read, .value = std::move(value), .called = from, .returned = to};
@@ -283,10 +272,11 @@ TEST_CASE("fifty clients who append, read and write at one key are decided") {
 }
 
 TEST_CASE("Porcupine's verdicts on the Jepsen histories of etcd") {
-  const std::filesystem::path folder = porcupine / "jepsen";
-  if (!present(folder)) {
+  const auto porcupine = test::oracle_folder_or_skip("porcupine");
+  if (!porcupine) {
     return;
   }
+  const std::filesystem::path folder = *porcupine / "jepsen";
   std::ifstream verdicts(folder / "VERDICTS");
   int checked = 0;
   for (std::string name, verdict; verdicts >> name >> verdict; ++checked) {
@@ -298,10 +288,11 @@ TEST_CASE("Porcupine's verdicts on the Jepsen histories of etcd") {
 }
 
 TEST_CASE("Porcupine's verdicts on the key-value histories") {
-  const std::filesystem::path folder = porcupine / "kv";
-  if (!present(folder)) {
+  const auto porcupine = test::oracle_folder_or_skip("porcupine");
+  if (!porcupine) {
     return;
   }
+  const std::filesystem::path folder = *porcupine / "kv";
   CHECK(all_linearizable(folder / "c01-ok.txt"));
   CHECK_FALSE(all_linearizable(folder / "c01-bad.txt"));
   CHECK(all_linearizable(folder / "c10-ok.txt"));

@@ -54,12 +54,6 @@ std::vector<LogFile> some_logs() {
       files.push_back(std::move(file));
     }
   }
-  if (files.empty()) {
-    files.push_back({"etcd.log",
-                     R"({"level":"info","ts":"2026-12-18T21:17:38.431Z","msg":)"
-                     R"("3b6be2caf9748945 became leader at term 3"})"
-                     "\n"});
-  }
   return files;
 }
 

@@ -91,19 +91,13 @@ std::vector<std::string> told_by(const ReadLogs& logs) {
 }
 
 std::vector<std::string> recorded_runs() {
-  std::vector<std::string> runs;
-  for (const char* run : {"follower-restarted",
-                          "leader-killed",
-                          "leader-moved",
-                          "leader-paused",
-                          "member-changed",
-                          "quorum-lost",
-                          "slow-disk"}) {
-    if (!reference_file("etcd-logs/" + std::string(run) + "/truth.json").empty()) {
-      runs.emplace_back(run);
-    }
-  }
-  return runs;
+  return {"follower-restarted",
+          "leader-killed",
+          "leader-moved",
+          "leader-paused",
+          "member-changed",
+          "quorum-lost",
+          "slow-disk"};
 }
 
 std::vector<LogFile> recorded_logs(const std::string& run) {
@@ -111,7 +105,7 @@ std::vector<LogFile> recorded_logs(const std::string& run) {
   const std::string folder = "etcd-logs/" + run + "/";
   for (const char* member : {"node0", "node1", "node2", "node3"}) {
     const std::string name = std::string(member) + ".log";
-    if (std::filesystem::exists(GRAFTD_SHARED_DIR "/fixtures/" + folder + name)) {
+    if (name != "node3.log" || run == "member-changed") {
       files.push_back({name, reference_file(folder + name)});
     }
   }

@@ -24,13 +24,6 @@ Heads heads_of_pieces(const std::vector<LogFile>& files) {
   return told;
 }
 
-// Empty without the recorded runs.
-std::vector<LogFile> run(const std::string& name) {
-  const std::vector<std::string> runs = recorded_runs();
-  return std::find(runs.begin(), runs.end(), name) == runs.end() ? std::vector<LogFile>()
-                                                                 : recorded_logs(name);
-}
-
 void replace(std::string& text, const std::string& old, const std::string& now) {
   for (std::size_t at = text.find(old); at != std::string::npos; at = text.find(old, at)) {
     text.replace(at, old.size(), now);
@@ -46,10 +39,7 @@ void cut_before(std::string& text, const std::string& words) {
 }  // namespace
 
 TEST_CASE("who joins tells of no election: its cluster was led before") {
-  std::vector<LogFile> files = run("member-changed");
-  if (files.empty()) {
-    return;
-  }
+  std::vector<LogFile> files = recorded_logs("member-changed");
   const Heads told = {"node3 joined.", "node3 was removed, as asked."};
   CHECK(heads_of_pieces({files.at(3)}) == told);
   for (LogFile& file : files) {
@@ -59,20 +49,16 @@ TEST_CASE("who joins tells of no election: its cluster was led before") {
 }
 
 TEST_CASE("one loss of a leader is told once when only one member tells it") {
-  const std::vector<LogFile> files = run("leader-paused");
-  if (!files.empty()) {
-    CHECK(heads_of_pieces({files.at(1)}) ==
-          Heads{"node1 lost its leader 127.0.0.10:26380. 127.0.0.12:26580 "
-                "took over after 1.3 to 2.3 s."});
-  }
+  const std::vector<LogFile> files = recorded_logs("leader-paused");
+  CHECK(heads_of_pieces({files.at(1)}) ==
+        Heads{"node1 lost its leader 127.0.0.10:26380. 127.0.0.12:26580 "
+              "took over after 1.3 to 2.3 s."});
 }
 
 TEST_CASE("a candidate that was refused got an answer") {
-  const std::vector<LogFile> files = run("slow-disk");
-  if (!files.empty()) {
-    const std::string story = to_text(read_logs({files.at(0)}).story.incidents.front());
-    CHECK(story.find("Two more elections failed.\n") != std::string::npos);
-  }
+  const std::vector<LogFile> files = recorded_logs("slow-disk");
+  const std::string story = to_text(read_logs({files.at(0)}).story.incidents.front());
+  CHECK(story.find("Two more elections failed.\n") != std::string::npos);
 }
 
 TEST_CASE("the same log twice tells nothing twice") {
@@ -86,22 +72,17 @@ TEST_CASE("the same log twice tells nothing twice") {
 }
 
 TEST_CASE("of the logs of two clusters one is told, and no rule is broken by both") {
-  std::vector<LogFile> files = run("leader-killed");
-  const Heads told = heads_of_pieces(run("follower-restarted"));
-  for (LogFile& file : run("follower-restarted")) {
+  std::vector<LogFile> files = recorded_logs("leader-killed");
+  const Heads told = heads_of_pieces(recorded_logs("follower-restarted"));
+  for (LogFile& file : recorded_logs("follower-restarted")) {
     files.push_back(std::move(file));
   }
-  if (!files.empty()) {
-    CHECK(read_logs(files).broken_rules == 0);
-    CHECK(heads_of_pieces(files).size() == told.size());
-  }
+  CHECK(read_logs(files).broken_rules == 0);
+  CHECK(heads_of_pieces(files).size() == told.size());
 }
 
 TEST_CASE("a log in two pieces that begin in the same second is of no member that began anew") {
-  const std::vector<LogFile> files = run("leader-paused");
-  if (files.empty()) {
-    return;
-  }
+  const std::vector<LogFile> files = recorded_logs("leader-paused");
   std::vector<LogFile> pieces = files;
   const std::string& whole = files.at(1).text;
   const std::size_t middle = whole.find("raft2026/12/18 21:17:42 INFO: 32c521aad81c51d [term: 1]");
@@ -127,10 +108,7 @@ TEST_CASE("clocks are put right by what is left of an election, and by a member 
            {"slow-disk", "21:18:49"}, {"follower-restarted", "21:17:56"}}) {
     const std::string& name = one.first;
     const std::string& clock = one.second;
-    std::vector<LogFile> files = run(name);
-    if (files.empty()) {
-      return;
-    }
+    std::vector<LogFile> files = recorded_logs(name);
     CAPTURE(name);
     for (LogFile& file : files) {
       std::string second = clock;

@@ -64,9 +64,6 @@ TEST_CASE("the logs of three nodes of the seed give three nodes with role and te
     record.take(std::move(intake.events), start_us);
   }
   record.settle(start_us + 3'000'000);
-  if (record.journal().next() == 0) {
-    return;
-  }
   CHECK(record.journal().next() == 125);
   const auto& nodes = record.view().nodes();
   REQUIRE(nodes.size() == 3);

@@ -264,7 +264,7 @@ TEST_CASE("every reference document is understood as it says") {
       check_event(intake.events[i], expect[i].as_object(), vector.at("body").as_object());
     }
   }
-  WARN(checked > 0);
+  CHECK(checked > 0);
 }
 
 TEST_CASE("every reference document that comes again is a duplicate") {

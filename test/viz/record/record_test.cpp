@@ -223,7 +223,8 @@ TEST_CASE("a page that comes back after events were dropped gets a keyframe") {
   CHECK(welcome.at("keyframe").is_object());
 }
 
-TEST_CASE("a page that is too far behind gets a summary and goes on near the end") {
+TEST_CASE("a page that is too far behind gets a summary and goes on near the end" *
+          doctest::test_suite("slow")) {
   Record record;
   fill(record, 100);
   Subscriber page(record, "r");

@@ -100,9 +100,7 @@ TEST_CASE("the same files have one story, on the page and in a terminal") {
     dropped.push_back({name, text});
   }
   logs.finish();
-  if (logs.figures().lines == 0) {
-    return;  // the fixtures are missing, which was said
-  }
+  REQUIRE(logs.figures().lines > 0);
   const std::string told = "\"story\":" + to_json(story_of(logs)) + ",\"checks\"";
   CHECK(viz::explain_files(dropped, 1'797'800'000'000'000).find(told) != std::string::npos);
 }

@@ -1,5 +1,6 @@
 #include "viz/server/server.hpp"
 
+#include "test/support.hpp"
 #include "test/viz/server/fixture.hpp"
 #include "viz/gzip.hpp"
 #include "viz/server/assets.hpp"
@@ -322,7 +323,7 @@ TEST_CASE("the page is sent compressed, its first screen small, and plain to tho
 
 TEST_CASE("with a directory the page is read from it, and nothing beside it") {
   viz::VizorOptions options;
-  options.assets_directory = std::string(GRAFTD_SOURCE_DIR) + "/viz/server";
+  options.assets_directory = test::source_folder() / "viz/server";
   const Vizor vizor(options);
   CHECK(status_of(vizor.get("/server.hpp")) == 200);
   for (const char* path :

@@ -115,7 +115,8 @@ TEST_CASE("windows that come at once are answered in turn, an empty one at once"
         beats_acknowledgement(0) + beats_acknowledgement(1) + beats_acknowledgement(2));
 }
 
-TEST_CASE("nothing is acknowledged before it was read, and the agent hears that vizor lives") {
+TEST_CASE("nothing is acknowledged before it was read, and the agent hears that vizor lives" *
+          doctest::test_suite("slow")) {
   Receiver receiver;
   receiver.slow = true;
   RawClient agent(receiver.port);

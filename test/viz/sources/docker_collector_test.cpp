@@ -146,7 +146,7 @@ TEST_CASE("a log that breaks off in the middle of a frame loses and repeats noth
   CHECK(engine.requests().size() > 4);
 }
 
-TEST_CASE("an engine that goes away and comes back costs nothing") {
+TEST_CASE("an engine that goes away and comes back costs nothing" * doctest::test_suite("slow")) {
   FakeDocker engine;
   engine.put(a, {.name = "node0"});
   engine.put(b, {.name = "node1", .terminal = true});

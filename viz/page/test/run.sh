@@ -1,6 +1,8 @@
 #!/bin/sh
 # All tests of the page: types, modules, browser. Needs node, npm and chromium of Debian.
-# Usage: run.sh [--install]    --install: the test tools only
+# Usage: run.sh [--install | NAME...]
+#   --install   only install the test tools
+#   NAME        only the browser tests in test/e2e/page/NAME.test.mjs
 set -eu
 here=$(CDPATH= cd -- "$(dirname -- "$0")" && pwd)
 root=$(CDPATH= cd -- "$here/../../.." && pwd)
@@ -20,14 +22,16 @@ fi
 
 [ "${1:-}" != --install ] || exit 0
 
-echo "page: checking types"
-node node_modules/typescript/bin/tsc -p .
+if [ $# -eq 0 ]; then
+  echo "page: checking types"
+  node node_modules/typescript/bin/tsc -p .
 
-echo "page: testing the modules"
-node --test "$here"/unit/*.test.mjs
+  echo "page: testing the modules"
+  node --test "$here"/unit/*.test.mjs
+fi
 
 # As the executable has it, where it was built; else the sources.
-for packed in "$root"/build/release/page "$root"/build/dev/page; do
+for packed in "$(dirname -- "${GRAFTD:-$root/build/release/graftd}")/page" "$root"/build/dev/page; do
   [ -f "$packed/app.js" ] || continue
   echo "page: testing ${packed#"$root"/}"
   GRAFTD_PAGE=$packed
@@ -36,6 +40,9 @@ for packed in "$root"/build/release/page "$root"/build/dev/page; do
 done
 
 echo "page: testing in the browser"
-node --test "$root"/test/e2e/page/*.test.mjs
+[ $# -gt 0 ] || node --test "$root"/test/e2e/page/*.test.mjs
+for name in "$@"; do
+  node --test "$root/test/e2e/page/$name.test.mjs"
+done
 
 echo "page: types, modules and browser: all passed; pictures are in build/page"

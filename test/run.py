@@ -1,0 +1,325 @@
+#!/usr/bin/env python3
+"""Installs missing packages, builds graftd and runs a tier of tests or the named suites.
+
+  scripts/test.sh --quick    unit tests, scenarios and lint
+  scripts/test.sh            also simulator seeds, end-to-end tests, the web UI and the documentation
+  scripts/test.sh --full     also sanitizers, fuzzers, mutants, Docker, qemu and real etcd clients
+  scripts/test.sh e2e ui     only these suites
+
+The last line is "N passed, N failed, N skipped" and counts test cases. The exit code is 1 if a test
+failed. The output of every job is kept in build/test-logs.
+"""
+
+import argparse
+import concurrent.futures
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import threading
+import time
+import typing
+
+REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
+LOGS = REPOSITORY / "build" / "test-logs"
+TIERS = ("quick", "default", "full", "manual")  # each of the first three includes those before it
+EXIT_SKIPPED = 77  # Automake's convention: the job cannot run on this machine
+CORES = len(os.sched_getaffinity(0))
+
+
+@dataclasses.dataclass
+class Job:
+    """One command. An exclusive job has the machine to itself and prints its output as it runs."""
+
+    name: str
+    command: list
+    exclusive: bool = True
+    timeout_s: float = 3600
+    directory: pathlib.Path = REPOSITORY
+    environment: dict = dataclasses.field(default_factory=dict)
+
+
+@dataclasses.dataclass
+class Suite:
+    name: str
+    tier: str
+    description: str
+    jobs: typing.Callable  # takes the build folder and returns a list of Job
+    packages: tuple = ()  # groups of scripts/install-deps.sh
+    preset: str = ""  # the CMake preset whose build the jobs use, if not the one of --preset
+    targets: tuple = ("graftd",)
+
+
+@dataclasses.dataclass
+class Result:
+    name: str
+    seconds: float
+    output: str
+    passed: int = 0
+    failed: int = 0
+    skipped: int = 0
+
+
+def ctest_jobs(label):
+    """The tests that the CMakeLists.txt files under test/ define with this label."""
+    def jobs(build):
+        listing = subprocess.run(["ctest", "--show-only=json-v1", "-L", f"^{label}$"], cwd=build,
+                                 capture_output=True, check=True).stdout
+        found = []
+        for test in json.loads(listing)["tests"]:
+            properties = {item["name"]: item["value"] for item in test["properties"]}
+            found.append(Job(test["name"], test["command"], properties.get("PROCESSORS", 1) > 1,
+                             properties.get("TIMEOUT", 900), properties["WORKING_DIRECTORY"],
+                             dict(pair.split("=", 1) for pair in properties.get("ENVIRONMENT", []))))
+        if not found:
+            sys.exit(f"test: the build in {build} has no test with the label {label}")
+        return found
+    return jobs
+
+
+def unit_jobs(build):
+    return [dataclasses.replace(job, command=[*job.command, "--test-suite-exclude=slow"])
+            for job in ctest_jobs("unit")(build)]
+
+
+def slow_unit_jobs(build):
+    """The test cases that are marked with doctest::test_suite("slow")."""
+    def has_slow_cases(job):
+        listing = subprocess.run([*job.command, "--list-test-suites"], capture_output=True, check=True)
+        return b"slow" in listing.stdout.splitlines()
+    return [dataclasses.replace(job, name=f"{job.name}_slow", command=[*job.command, "--test-suite=slow"])
+            for job in ctest_jobs("unit")(build) if has_slow_cases(job)]
+
+
+def command(name, *words, **options):
+    return lambda build: [Job(name, list(words), **options)]
+
+
+def lint_jobs(build):
+    commands = {name: [f"scripts/{name}.sh"]
+                for name in ("tidy", "tidy_test", "check-reliability", "check-reliability_test")}
+    commands["docs_links_and_flags"] = ["test/docs/run.py", "--graftd", build / "graftd", "links", "flags"]
+    commands["run_test"] = ["test/run_test.py"]
+    return [Job(name, words, exclusive=False) for name, words in commands.items()] + ctest_jobs("lint")(build)
+
+
+def docs_jobs(build):
+    return [Job("docs_commands", ["test/docs/run.py", "--graftd", build / "graftd", "commands"], False),
+            Job("docs_runner", ["test/docs/run_test.py"], False)]
+
+
+def timing_jobs(_build):
+    measured = {"GRAFTD_GOALS": "1"}
+    return [Job("timings_vizor", ["test/e2e/run.py", "vizor_load"], environment=measured),
+            Job("timings_ui", ["viz/page/test/run.sh", "goals", "frames", "live"], environment=measured)]
+
+
+def program_jobs(name, *words):
+    return command(name, "test/programs/with-tools.sh", *words)
+
+
+ALL = ("all",)
+SIMULATORS = ("graftd_sim", "graftd_story_sim")
+SUITES = [
+    Suite("unit", "quick", "the unit tests of every module", unit_jobs, targets=ALL),
+    Suite("scenarios", "quick", "scripted Raft scenarios", ctest_jobs("scenarios"),
+          targets=("graftd_scenarios",)),
+    Suite("lint", "quick", "formatting, layering, and links and flags in the documentation", lint_jobs),
+    Suite("unit-slow", "default", "unit tests that take seconds each", slow_unit_jobs, targets=ALL),
+    Suite("sim", "default", "a fixed sample of simulator seeds", ctest_jobs("sim"), targets=SIMULATORS),
+    Suite("e2e", "default", "real processes on loopback", command("e2e", "test/e2e/run.py"), ("e2e",)),
+    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/page/test/run.sh"), ("ui",)),
+    Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),
+    Suite("sim-full", "full", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
+    Suite("mutants", "full", "injected bugs that the scenarios or the simulator must catch",
+          ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios")),
+    Suite("upgrade", "full", "a rolling upgrade from the previous release, and back",
+          command("upgrade", "scripts/before.sh", "test/e2e/run.py", "upgrade"), ("e2e",)),
+    Suite("timings", "full", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
+    Suite("kubernetes", "full", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
+          program_jobs("kubernetes", "test/programs/kubernetes.py"), ("e2e",)),
+    Suite("patroni", "full", "Patroni on graftd",
+          program_jobs("patroni", "test/programs/patroni_cluster.py"), ("programs",)),
+    Suite("libraries", "full", "etcd client libraries for Python and Node.js",
+          program_jobs("libraries", "test/programs/libraries.py"), ("programs",)),
+    Suite("docker", "full", "the images and scripts on a real Docker engine (needs root)",
+          command("docker", "test/engine/run.py"), ("machines",)),
+    Suite("package", "full", "the Debian package on fresh systems (needs root)",
+          command("package", "test/package/run.py"), ("machines",)),
+    Suite("vm", "full", "tc and nft faults in a real kernel under qemu",
+          command("vm", "test/vm/run.sh"), ("machines",)),
+    Suite("fuzz", "full", "libFuzzer on every parser of external input",
+          command("fuzz", "scripts/fuzz.sh"), ("clang",), targets=()),
+    Suite("asan", "full", "AddressSanitizer and UndefinedBehaviorSanitizer",
+          command("asan", "scripts/sanitize.sh", "address", timeout_s=7200), ("clang",), targets=()),
+    Suite("tsan", "full", "ThreadSanitizer",
+          command("tsan", "scripts/sanitize.sh", "thread", timeout_s=7200), ("clang", "e2e"), targets=()),
+    Suite("clang", "full", "clang compiles the remaining files without a warning",
+          command("clang", "scripts/check-clang.sh", "--rest"), ("clang",)),
+    Suite("dev", "full", "the preset dev builds, so every file includes what it uses",
+          command("dev", "build/dev/graftd", "version"), preset="dev", targets=ALL),
+    Suite("sim-long", "manual", "41,000 more simulator seeds (hours)", ctest_jobs("sim-long"),
+          targets=SIMULATORS),
+    Suite("soak", "manual", "an hour of load and faults on real processes",
+          command("soak", "test/soak/soak.py", timeout_s=7200), ("e2e",)),
+]
+
+
+def count_cases(output, exit_code):
+    """Returns (passed, failed, skipped). A job that prints no totals counts as one test case."""
+    totals = re.findall(r"^(?:\w+: )?(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", output, re.M)
+    if totals:
+        passed, failed, skipped = (int(number or 0) for number in totals[-1])
+    else:
+        # The totals of Node.js's test runner, which may have run several times.
+        passed, failed, skipped = (sum(map(int, re.findall(rf"^[#ℹ] {word} (\d+)$", output, re.M)))
+                                   for word in ("pass", "fail", "skipped"))
+    if exit_code == EXIT_SKIPPED:
+        return passed, failed, max(skipped, 1)
+    if exit_code != 0:
+        return passed, max(failed, 1), skipped
+    if passed + failed + skipped == 0:
+        return (0, 1, 0) if totals else (1, 0, 0)  # totals of zero mean that nothing was tested
+    return passed, failed, skipped
+
+
+def run_job(job, build):
+    begin = time.monotonic()
+    environment = {**os.environ, "GRAFTD": str(build / "graftd"), "PYTHONUNBUFFERED": "1",
+                   **job.environment}
+    log_path = LOGS / f"{job.name}.log"
+    # The output goes to a file, not a pipe, so that a process that outlives the job cannot block us.
+    with open(log_path, "wb") as log, open(log_path, "rb") as reader:
+        process = subprocess.Popen(job.command, cwd=job.directory, env=environment,
+                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        timer = threading.Timer(job.timeout_s, process.send_signal, [signal.SIGKILL])
+        timer.daemon = True
+        timer.start()
+        while job.exclusive:
+            running = process.poll() is None
+            sys.stdout.buffer.write(reader.read())
+            sys.stdout.flush()
+            if not running:
+                break
+            time.sleep(0.1)
+        exit_code = process.wait()
+        timer.cancel()
+    seconds = time.monotonic() - begin
+    output = log_path.read_text(errors="replace")
+    if seconds >= job.timeout_s:
+        output += f"\nThe job was killed after its time limit of {job.timeout_s:.0f} s.\n"
+    result = Result(job.name, seconds, output, *count_cases(output, exit_code))
+    verdict = "FAILED" if result.failed else "ok" if result.passed else "skipped"
+    # One write, because several jobs may finish at once.
+    sys.stdout.write(f"{verdict:8}{job.name} ({seconds:.1f} s, {summary([result])})\n")
+    sys.stdout.flush()
+    return result
+
+
+def run_jobs(jobs, build):
+    with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
+        results = list(pool.map(lambda job: run_job(job, build),
+                                [job for job in jobs if not job.exclusive]))
+    return results + [run_job(job, build) for job in jobs if job.exclusive]
+
+
+def build_preset(preset, targets):
+    """Returns a failed Result, or None if the build succeeded. Ninja shows the progress."""
+    steps = [["cmake", "--build", "--preset", preset, "--target", *targets]]
+    if not (REPOSITORY / "build" / preset / "build.ninja").exists():
+        steps.insert(0, ["cmake", "--preset", preset, "--log-level=WARNING"])
+    if all(subprocess.run(step, cwd=REPOSITORY, check=False).returncode == 0 for step in steps):
+        return None
+    return Result(f"build_{preset}", 0, "The compiler's errors are above.", failed=1)
+
+
+def heading(text, begin):
+    print(f"\n== {text} (at {time.monotonic() - begin:.0f} s)", flush=True)
+
+
+def run_suites(suites, preset, begin):
+    heading("packages", begin)
+    groups = sorted({"quick"}.union(*(suite.packages for suite in suites)))
+    if subprocess.run(["scripts/install-deps.sh", *groups], cwd=REPOSITORY, check=False).returncode:
+        return [Result("install-deps", 0, "The reason is above.", failed=1)]
+    targets = sorted({target for suite in suites if not suite.preset for target in suite.targets})
+    if targets:
+        heading(f"build {preset}", begin)
+        if failure := build_preset(preset, targets):
+            return [failure]
+    results = []
+    for suite in suites:
+        heading(f"{suite.name}: {suite.description}", begin)
+        if suite.preset and (failure := build_preset(suite.preset, suite.targets)):
+            results.append(failure)
+            continue
+        build = REPOSITORY / "build" / (suite.preset or preset)
+        results += run_jobs(suite.jobs(build), build)
+    return results
+
+
+def summary(results):
+    return ", ".join(f"{sum(getattr(result, word) for result in results)} {word}"
+                     for word in ("passed", "failed", "skipped"))
+
+
+def report(results, begin):
+    heading("summary", begin)
+    for result in results:
+        reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |# SKIP|^NOT PLAYED).*$", result.output, re.M)
+        for reason in reasons:
+            print(f"{result.name}: {reason.strip()[:200]}")
+    for result in results:
+        if result.failed:
+            print(f"\nFAILED: {result.name}. The end of its output (build/test-logs/{result.name}.log):")
+            print("\n".join(result.output.splitlines()[-60:]))
+    print(summary(results))
+
+
+def choose_suites(parser, options):
+    known = {suite.name: suite for suite in SUITES}
+    for name in options.suites:
+        if name not in known:
+            parser.error(f'unknown suite "{name}"; the suites are {", ".join(known)}')
+    if options.suites and options.tier:
+        parser.error("give either a tier or the names of suites")
+    if options.suites:
+        return [known[name] for name in dict.fromkeys(options.suites)]
+    last = TIERS.index(options.tier or "default")
+    return [suite for suite in SUITES if TIERS.index(suite.tier) <= last]
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="scripts/test.sh", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    tier = parser.add_mutually_exclusive_group()
+    tier.add_argument("--quick", dest="tier", action="store_const", const="quick",
+                      help="run the quick tier")
+    tier.add_argument("--full", dest="tier", action="store_const", const="full",
+                      help="run the full tier")
+    parser.add_argument("--list", action="store_true", help="list the suites and their tiers")
+    parser.add_argument("--preset", choices=("release", "dev"), default="release",
+                        help="the CMake preset to build and test (default: release)")
+    parser.add_argument("suites", nargs="*", metavar="SUITE", help="a suite from --list")
+    options = parser.parse_args()
+    if options.list:
+        for suite in SUITES:
+            print(f"{suite.name:12}{suite.tier:9}{suite.description}")
+        return 0
+    suites = choose_suites(parser, options)
+    begin = time.monotonic()
+    LOGS.mkdir(parents=True, exist_ok=True)
+    results = run_suites(suites, options.preset, begin)
+    report(results, begin)
+    return 1 if any(result.failed for result in results) else 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)
