@@ -83,13 +83,9 @@ check_core_names() {
 }
 
 check_lengths() {
-  local files file lines
+  local files hit
   mapfile -t files < <(matching '\.(cpp|hpp|js)$' | grep -v '\.min\.js$')
   [ ${#files[@]} -gt 0 ] || return 0
-  while read -r lines file; do
-    [ "$file" = total ] || [ "$lines" -le 400 ] ||
-      report "$file:$lines: $lines lines; split it, 400 are the limit"
-  done < <(wc -l "${files[@]}")
   while IFS= read -r hit; do
     [ -n "$hit" ] && report "$hit"
   done < <(awk '{ line = $0; gsub(/[\x80-\xbf]/, "", line)

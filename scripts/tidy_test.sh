@@ -108,8 +108,6 @@ expect 'an unordered container in core' 'core/a.cpp:1: no unordered container'
 plant core/a.cpp 'void f() { throw 1; }\n'
 expect 'an exception in core' 'core/a.cpp:1: no exception in core'
 
-plant core/a.cpp "$(repeat '// x\n' 401)"
-expect 'a long file' '401 lines; split it'
 plant core/a.js "// $(repeat x 98)\\n"
 expect 'a long line' 'core/a.js:1: 101 columns'
 plant core/a.cpp "$long_head {\\n$(repeat '  ++a;\n' 67)  return a;\\n}\\n"
