@@ -25,8 +25,8 @@ struct Index {
   Index prev() const { return {value == 0 ? 0 : value - 1}; }
 };
 
-// Counts the writes of a store that changed something, however many keys each of them touched; 0 =
-// before the first. Until a store counts (core/kv/history.hpp), it is the index of the write.
+// The MVCC revision of a store. A new store is at revision 1, and each write that changes at least
+// one key adds 1. The value 0 means "none" or, in a request, "the current revision".
 struct Revision {
   std::uint64_t value = 0;
   auto operator<=>(const Revision&) const = default;
@@ -36,11 +36,14 @@ struct Revision {
   Revision prev() const { return {value == 0 ? 0 : value - 1}; }
 };
 
-// How far a store has counted its revisions, and back to where it knows what was.
-struct Counting {
-  Revision revision;
-  Revision compacted;
-  bool operator==(const Counting&) const = default;
+// Revisions and lease IDs that the server chooses stay below this, so that they are exact in JSON.
+constexpr std::uint64_t json_safe_limit = std::uint64_t{1} << 53;
+
+// The revisions that can be read or watched: from `compacted` to `revision`, both included.
+struct Revisions {
+  Revision revision{1};  // the current one
+  Revision compacted{};  // 0 if the store was never compacted
+  bool operator==(const Revisions&) const = default;
 };
 
 // Names a lease, to which keys are tied; 0 = none.

@@ -9,6 +9,7 @@ namespace graftd {
 struct Certified {
   std::string name;     // its common name: of a user, or the id of a node
   bool member = false;  // it was made for a node of the cluster
+  bool server = false;  // it was made for another server, such as vizor
 };
 
 }  // namespace graftd

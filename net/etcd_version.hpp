@@ -4,9 +4,9 @@
 
 namespace graftd {
 
-// The versions of etcd that a node answers like. Clients choose paths and calls by them, and take
-// both for whole numbers with dots between them.
-constexpr std::string_view etcd_server_version = "3.4.23";
-constexpr std::string_view etcd_cluster_version = "3.4.0";
+// The etcd version whose API a node implements. kubeadm, kube-apiserver and client libraries choose
+// features by it, and accept only numbers separated by dots.
+constexpr std::string_view etcd_server_version = "3.6.0";
+constexpr std::string_view etcd_cluster_version = "3.6.0";
 
 }  // namespace graftd

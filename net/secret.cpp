@@ -59,6 +59,10 @@ std::string random_secret() {
   return hex_of(bytes);
 }
 
+std::uint64_t secure_random_number() {
+  return std::stoull(random_secret().substr(0, 16), nullptr, 16);
+}
+
 bool same_secret(std::string_view one, std::string_view other) {
   return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
 }

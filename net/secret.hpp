@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -9,6 +10,9 @@ namespace graftd {
 
 // 128 bits that nobody can guess, as 32 hex digits.
 std::string random_secret();
+
+// Returns 64 bits from the same cryptographic generator.
+std::uint64_t secure_random_number();
 
 // Takes as long wherever they differ.
 bool same_secret(std::string_view one, std::string_view other);

@@ -12,6 +12,7 @@
 #include "store/state/state.hpp"
 
 #include <CLI/CLI.hpp>
+#include <boost/json.hpp>
 
 #include <iostream>
 #include <optional>
@@ -28,6 +29,7 @@ struct Words {
   std::string id;
   std::string raft_address;
   std::string http_address;
+  std::string bump_revision;
   bool json = false;
 };
 
@@ -40,6 +42,10 @@ void declare(CLI::App& app, Words& words) {
       ->type_name("HOST:PORT");
   app.add_option("--haddr", words.http_address, "where clients will (default: the same)")
       ->type_name("HOST:PORT");
+  app.add_option("--bump-revision",
+                 words.bump_revision,
+                 "advance the revision by N (default: to the time in microseconds)")
+      ->type_name("N");
   app.add_flag("--json", words.json, "tell what was made as one JSON object");
 }
 
@@ -56,7 +62,8 @@ void read_whole(const std::string& path, const BackupReader::Take& take) {
 // Writes the state behind the first entry of the new cluster, which says who its member is.
 class Restoration {
  public:
-  Restoration(DataDirectory& directory, const Words& words)
+  // `revision` is the one at which the new cluster starts.
+  Restoration(DataDirectory& directory, const Words& words, Revision revision)
       : self_{.role = MemberRole::voter,
               .raft_address = words.raft_address,
               .http_address = words.http_address,
@@ -65,15 +72,16 @@ class Restoration {
         first_(bootstrap({words.id}, self_)),
         stores_(with_state(
             directory,
-            LogStore::create(directory,
-                             {make_cluster_id(), {words.id}, self_.directory, start_now()},
-                             first_))) {}
+            LogStore::create(
+                directory, {make_cluster_id(), {words.id}, self_.directory, start_now()}, first_))),
+        revisions_{.revision = revision, .compacted = revision} {}
 
   void take(BackupPart&& part) {
     SavePart saved;
     saved.first = std::exchange(is_first_, false);
     if (const auto* head = std::get_if<BackupHead>(&part)) {
-      revision_ = head->revision;
+      digest_change_ = StateMachine::digest_of(revisions_).value -
+                       StateMachine::digest_of({.revision = head->revision}).value;
       for (const auto& [id, time] : head->leases) {
         saved.records.push_back(record_of(id, time));
       }
@@ -84,8 +92,8 @@ class Restoration {
       saved.head = SnapshotHead{.position = position_of(entry),
                                 .configuration_index = entry.index,
                                 .configuration = {},
-                                .digest = std::get<BackupEnd>(part).digest,
-                                .counting = Counting{revision_, revision_}};
+                                .digest = {std::get<BackupEnd>(part).digest.value + digest_change_},
+                                .revisions = revisions_};
       saved.head->configuration.members[stores_.log.identity().node] = self_;
     }
     const std::optional<SnapshotHead> end = saved.head;
@@ -103,8 +111,9 @@ class Restoration {
   Member self_;
   Recovered first_;
   Stores stores_;
+  Revisions revisions_;
+  std::uint64_t digest_change_ = 0;  // because the revision is part of the state hash
   bool is_first_ = true;
-  Revision revision_;
 };
 
 // What a restore that was interrupted has left makes room; no other node does.
@@ -120,7 +129,54 @@ void begin(DataDirectory& directory) {
   }
 }
 
-void restore(const std::string& path, const std::string& place, const Words& words) {
+struct Restored {
+  BackupHead head;
+  std::uint64_t keys = 0;
+  Revision revision{};
+  std::string cluster{};
+};
+
+void print_json(const Restored& restored, const std::string& place, const Words& words) {
+  boost::json::array users;
+  for (const std::string& user : restored.head.dropped_users) {
+    users.emplace_back(valid_utf8(user));
+  }
+  std::cout << boost::json::object{{"directory", valid_utf8(place)},
+                                   {"id", valid_utf8(words.id)},
+                                   {"from_cluster", valid_utf8(restored.head.cluster.text)},
+                                   {"cluster", restored.cluster},
+                                   {"keys", restored.keys},
+                                   {"backup_revision", restored.head.revision.value},
+                                   {"revision", restored.revision.value},
+                                   {"dropped_users", users}}
+            << "\n";
+}
+
+void print_text(const Restored& restored, const std::string& place, const Words& words) {
+  std::cout << "Restored " << restored.keys << " keys of cluster " << restored.head.cluster.text
+            << " at revision " << restored.head.revision.value << " into " << place
+            << ".\nThe new cluster " << restored.cluster << " starts at revision "
+            << restored.revision.value
+            << ". Earlier revisions count as compacted, so clients must read their keys "
+               "again.\nStart its first node with\n  graftd node -id "
+            << words.id << " " << place << "\n";
+}
+
+void warn_of_dropped_users(const std::vector<std::string>& users) {
+  if (users.empty()) {
+    return;
+  }
+  std::string names;
+  append_list(names, users, [&](const std::string& user) { append_ascii(names, user); });
+  std::cerr << "graftd restore: warning: these etcd users and their roles were not restored: "
+            << names
+            << ". Start the node with -certs, so that only clients with a certificate can connect, "
+               "and create the users again with `graftd client user set`.\n";
+}
+
+Restored restore(const std::string& path, const std::string& place, const Words& words) {
+  const std::uint64_t by =
+      words.bump_revision.empty() ? 0 : parse_revision_bump(words.bump_revision);
   std::uint64_t keys = 0;
   BackupHead head;
   read_whole(path, [&](const BackupPart& part) {
@@ -130,11 +186,12 @@ void restore(const std::string& path, const std::string& place, const Words& wor
       keys = end->keys;
     }
   });
+  const Revision revision = bumped_revision(head.revision, revision_bump_now(by));
   DataDirectory directory(place);
   begin(directory);
   std::string cluster;
   try {
-    Restoration restoration(directory, words);
+    Restoration restoration(directory, words, revision);
     read_whole(path, [&](BackupPart&& part) { restoration.take(std::move(part)); });
     cluster = restoration.cluster().text;
   } catch (...) {
@@ -143,20 +200,7 @@ void restore(const std::string& path, const std::string& place, const Words& wor
     throw;
   }
   directory.remove(restoring_mark);
-  if (words.json) {
-    std::string json = "{\"directory\":";
-    append_json_string(json, place);
-    json += ",\"id\":";
-    append_json_string(json, words.id);
-    json += ",\"from_cluster\":";
-    append_json_string(json, head.cluster.text);  // as the file says
-    std::cout << json << ",\"cluster\":\"" << cluster << "\",\"keys\":" << keys
-              << ",\"revision\":" << head.revision.value << "}\n";
-    return;
-  }
-  std::cout << place << " holds " << keys << " keys of cluster " << head.cluster.text
-            << " as they were at revision " << head.revision.value << ", for the new cluster "
-            << cluster << ". Start it with\n  graftd node -id " << words.id << " " << place << "\n";
+  return {.head = std::move(head), .keys = keys, .revision = revision, .cluster = cluster};
 }
 
 }  // namespace
@@ -177,7 +221,9 @@ int restore_main(std::vector<std::string> arguments) {
   }
   words.raft_address = address_of("-raddr", words.raft_address, 12000);
   words.http_address = address_of("-haddr", words.http_address, 11000);
-  restore(parsed.positionals[0], parsed.positionals[1], words);
+  const Restored restored = restore(parsed.positionals[0], parsed.positionals[1], words);
+  (words.json ? print_json : print_text)(restored, parsed.positionals[1], words);
+  warn_of_dropped_users(restored.head.dropped_users);
   return 0;
 }
 

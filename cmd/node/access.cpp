@@ -38,8 +38,9 @@ void NodeProcess::State::warn_if_open(const StatusReport& status) {
         "start it with -certs and without -insecure");
   } else if (!is_closed && wants_tls && status.caught_up) {
     log_lasting_warning(
-        "this cluster has no administrator, so whoever reaches it reads and writes all keys; "
-        "`graftd client -certs DIR/admin token new admin -role admin` closes it");
+        "this cluster has no administrator, so every client with a certificate of its CA has full "
+        "access; `graftd client -certs DIR/admin token new admin -role admin` enables users and "
+        "roles");
   }
 }
 

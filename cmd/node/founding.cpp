@@ -152,7 +152,7 @@ bool had_other_members(const Recovered& recovered) {
 bool has_taken_writes(const Recovered& recovered) {
   return recovered.base.index.value > 0 ||
          std::ranges::any_of(recovered.entries, [](const Entry& entry) {
-           return !holds_configuration(entry.payload) && !holds_compaction(entry.payload) &&
+           return !holds_configuration(entry.payload) &&
                   decode_command(entry.payload) != Command(Noop{});
          });
 }

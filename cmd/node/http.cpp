@@ -129,6 +129,7 @@ HttpServerOptions http_options_of(const NodeOptions& options) {
   };
   http.say = log_warning;
   http.certificates = options.certificates;
+  http.requires_client_certificate = options.client_cert_auth;
   http.routes = api_route_names().size();
   leave_files_free(http, options.files_max);
   return http;
@@ -150,7 +151,7 @@ NodeHttp::NodeHttp(const NodeOptions& options,
       etcd_(std::make_shared<EtcdStore>(
           gate_,
           EtcdOptions{.own = options.id,
-                      .newest = outlets_.newest,
+                      .has_leader = outlets_.has_leader,
                       .key_bytes_max = options.core.key_bytes_max,
                       .value_bytes_max = options.core.value_bytes_max,
                       .scheme = options.certs.empty() ? "http://" : "https://"})) {}
@@ -246,6 +247,7 @@ void NodeHttp::answer_watch(const Admitted& visit,
   if (const auto* watched = std::get_if<Watched>(&answer.outcome)) {
     const auto rest = std::make_shared<WatchRequest>(std::get<WatchRequest>(request));
     rest->at_once = false;
+    rest->continues = true;
     rest->from = watched->told.next;
     response.more = [this, visit, topic, rest](const HttpGoOn& go_on) {
       if (visit != nullptr) {
@@ -260,7 +262,7 @@ void NodeHttp::answer_watch(const Admitted& visit,
                 [this, topic, rest, go_on](const Answer& it) {
                   if (const auto* more = std::get_if<Watched>(&it.outcome)) {
                     rest->from = more->told.next;
-                    go_on({.bytes = render_events(topic.form, more->told)});
+                    go_on({.bytes = render_events(topic.form, more->told, it.revisions.revision)});
                   } else {
                     const HttpResponse why = render_answer(topic, it, facts_);
                     go_on({.bytes = render_end(topic.form, why), .last = true});
@@ -308,6 +310,12 @@ HttpTake NodeFront::take_grpc(asio::io_context& own) {
   };
 }
 
+void NodeFront::end_leader_bound_streams() {
+  for (const auto& desk : desks_) {
+    desk->replies.put([etcd = desk->http->etcd()] { etcd->end_leader_bound_streams(); });
+  }
+}
+
 NodeFront::~NodeFront() { warden_.stop_working(); }
 
 HttpHandler NodeFront::open_desk(asio::io_context& loop,
@@ -330,7 +338,7 @@ NodeHttpOutlets NodeFront::across(Mailbox& replies) {
   };
   NodeHttpOutlets out{
       .now = outlets_.now, .turned = outlets_.turned, .ask = {}, .order = {}, .measure = {}};
-  out.newest = outlets_.newest;
+  out.has_leader = outlets_.has_leader;
   out.ask = [this, &replies](
                 Request request, Instant deadline, AskedBy by, OpenRequests::Done done) {
     auto reply = [&replies, done = std::move(done)](const Answer& answer) mutable {

@@ -63,7 +63,8 @@ struct NodeHttpOutlets {
   std::function<void(HttpRespond)> measure;
   // From any thread.
   std::function<void(const Audit&)> audit{};
-  std::shared_ptr<EtcdNewest> newest = std::make_shared<EtcdNewest>();
+  // Whether the node is in contact with a leader; from any thread.
+  std::function<bool()> has_leader = [] { return true; };
 };
 
 ApiLimits api_limits_of(const NodeOptions& options);
@@ -120,6 +121,9 @@ class NodeFront {
   void start() { threads_.start(); }
 
   Warden& warden() { return warden_; }
+
+  // Ends the streams whose clients require a leader. Called on the loop.
+  void end_leader_bound_streams();
 
   HttpFigures figures() const { return threads_.figures(); }
 

@@ -6,6 +6,7 @@
 #include "cmd/cli/values.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/limits.hpp"
+#include "cmd/node/store.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/url_login.hpp"
 
@@ -30,6 +31,7 @@ struct Words {
   std::vector<std::string> hosts;
   bool chaos = false;
   bool insecure = false;
+  bool client_cert_auth = false;
   bool learner = false;
   bool force_new_cluster = false;
   bool json = false;
@@ -56,12 +58,21 @@ void declare(CLI::App& app, Words& words) {
   app.add_flag("--insecure",
                words.insecure,
                "this network is trusted: serve other machines without encryption");
+  app.add_flag("--client-cert-auth",
+               words.client_cert_auth,
+               "with -certs: reject TLS handshakes without a client certificate, even for health "
+               "probes and tokens");
   app.add_flag("--learner", words.learner, "with -join: follow the cluster, but never vote in it");
   app.add_flag(
       "--force-new-cluster",
       words.force_new_cluster,
       "when most nodes are lost for good: go on alone with what <data-dir> holds, as a new "
       "cluster; what only the others had is lost");
+  app.add_option("--bump-revision",
+                 words.flags["bump-revision"],
+                 "with -force-new-cluster: advance the revision by N (default: to the time in "
+                 "microseconds)")
+      ->type_name("N");
   for (const NodeLimit& limit : node_limits()) {
     app.add_option("--" + std::string(limit.flag), words.flags[limit.flag], help_of(limit))
         ->type_name("N");
@@ -149,6 +160,12 @@ void set_join(const Words& words, NodeOptions& options) {
   }
   options.learner = words.learner;
   options.force_new_cluster = words.force_new_cluster;
+  if (const std::string* text = words.find("bump-revision")) {
+    if (!words.force_new_cluster) {
+      throw BadUsage("-bump-revision has no effect without -force-new-cluster; remove it");
+    }
+    options.bump_revision = parse_revision_bump(*text);
+  }
   if (const std::string* text = words.find("join-timeout")) {
     options.join_timeout = parse_timeout("-join-timeout", *text);
   }
@@ -280,6 +297,11 @@ void set_certs(const Words& words, const Environment& environment, NodeOptions& 
   options.certs = expand_home(words.flags.at("certs"), environment);
   for (const char* flag : {"haddr", "raddr", "join", "peers", "vizor"}) {
     require_certs_for(std::string("-") + flag, words.flags.at(flag), options.certs);
+  }
+  options.client_cert_auth = words.client_cert_auth;
+  if (options.client_cert_auth && (options.certs.empty() || options.insecure)) {
+    throw BadUsage(
+        "-client-cert-auth requires TLS on every connection; give -certs and leave out -insecure");
   }
   if (!options.certs.empty() && options.insecure) {
     options.warnings.emplace_back(

@@ -34,8 +34,9 @@ struct NodeOptions {
   HostPort http_advertised;
   HostPort raft_advertised;
   HostPort raft_listen;
-  bool insecure = false;      // the network is trusted
-  bool loopback_only = true;  // it is not, and there are no certificates
+  bool insecure = false;          // the network is trusted
+  bool client_cert_auth = false;  // every TLS handshake on the client port needs a certificate
+  bool loopback_only = true;      // it is not, and there are no certificates
   // Names with a dot under which browsers may reach this node (net/http/guard.hpp).
   std::vector<std::string> hosts;
   // That this process can have open at once; HTTP clients leave some to the others.
@@ -50,11 +51,12 @@ struct NodeOptions {
   std::vector<HostPort> peers;  // of all first members, this one too; the same on every node
   Duration join_timeout = std::chrono::seconds(20);
 
-  bool learner = false;            // join to follow, never to vote
-  bool force_new_cluster = false;  // go on alone with what the directory holds
-  std::string vizor_url;           // empty: none
-  std::string events_file;         // "-": standard output; empty: none
-  bool chaos = false;              // faults may be ordered over HTTP
+  bool learner = false;             // join to follow, never to vote
+  bool force_new_cluster = false;   // go on alone with what the directory holds
+  std::uint64_t bump_revision = 0;  // BumpRevision::by, for force_new_cluster
+  std::string vizor_url;            // empty: none
+  std::string events_file;          // "-": standard output; empty: none
+  bool chaos = false;               // faults may be ordered over HTTP
   LogLevel log_level = LogLevel::info;
   LogFormat log_format = LogFormat::text;
   std::string data_directory;

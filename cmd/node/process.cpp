@@ -161,7 +161,8 @@ NodeHttpOutlets NodeProcess::State::http_outlets() {
       .order = {},
       .measure =
           [this, say_why](const HttpRespond& respond) { respond(opening ? say_why() : metrics()); },
-      .audit = [this](const Audit& it) { audit(it); }};
+      .audit = [this](const Audit& it) { audit(it); },
+      .has_leader = [this] { return leader_contact == LeaderContact::present; }};
   if (options.chaos) {
     out.order = [this, say_why](const HttpRequest& request, const HttpRespond& respond) {
       respond(opening ? say_why() : handle_chaos(request, peers->faults(), moment_now().mono));
@@ -210,7 +211,11 @@ ReplicaOutlets NodeProcess::State::replica_outlets() {
                 });
               },
           .tick_at = [this](Instant at) { tick_at(at); },
-          .look = [this] { follow_roster(); }};
+          .look =
+              [this] {
+                follow_roster();
+                follow_leader();
+              }};
 }
 
 PeerCallbacks NodeProcess::State::peer_callbacks() {
@@ -284,7 +289,13 @@ void NodeProcess::State::ask(Request request,
     const auto refusal = refusal_of_founder(asks_for_status ? read : request);
     if (refusal) {
       StatusReport status = replica->status(moment_now().mono);
-      Answer answer{{}, *refusal, status.term, status.applied, status.leader};
+      Answer answer{{},
+                    *refusal,
+                    status.term,
+                    status.applied,
+                    status.leader,
+                    status.revisions,
+                    digest_of(status.cluster.text)};
       if (asks_for_status) {
         status.refuses = refusal->message;
         answer.outcome = std::move(status);
@@ -293,12 +304,23 @@ void NodeProcess::State::ask(Request request,
     }
   }
   const RequestKind kind = kind_of(request);
-  replica_loop->take(
-      ClientRequest{requests.next(), std::move(request), deadline, std::move(by.trace)});
+  replica_loop->take(ClientRequest{
+      requests.next(), std::move(request), deadline, std::move(by.trace), std::move(by.guard)});
   const bool is_known = by.began != Instant{};
   requests.open(kind,
                 is_known ? by.began : latest,
                 std::move(done));  // answers leave later, at the next flush
+}
+
+void NodeProcess::State::follow_leader() {
+  const LeaderContact contact = replica->leader_contact();
+  if (contact == leader_contact) {
+    return;
+  }
+  leader_contact = contact;
+  if (contact == LeaderContact::lost) {
+    front.end_leader_bound_streams();
+  }
 }
 
 void NodeProcess::State::tick_at(Instant at) {

@@ -57,6 +57,7 @@ struct NodeProcess::State {
   void tick_at(Instant at);
   void note_stall(Instant now);
   void follow_configuration();
+  void follow_leader();
   void follow_roster();  // this and the next three: access.cpp
   void warn_if_open(const StatusReport& status);
   void audit_peer(const std::string& from, const std::string& why);
@@ -74,6 +75,7 @@ struct NodeProcess::State {
   NodeOptions options;
   Identity identity;
   std::atomic<Instant> turned = moment_now().mono;
+  std::atomic<LeaderContact> leader_contact = LeaderContact::absent;  // for the HTTP threads
   std::atomic<bool> opening = false;  // there is no replica yet, nor anything that belongs to it
   boost::asio::io_context loop{1};
   boost::asio::signal_set signals{loop};

@@ -52,13 +52,15 @@ ReplicaLoop::ReplicaLoop(Replica& replica, ReplicaOutlets outlets)
 }
 
 void ReplicaLoop::take(Input&& input) {
+  const LeaderContact contact = replica_.leader_contact();
   replica_.step(outlets_.now(), std::move(input), next_);
   limit_events();
   if (const Instant deadline = replica_.deadline(); deadline != tick_set_for_) {
     tick_set_for_ = deadline;
     outlets_.tick_at(deadline);
   }
-  if (!flush_due_ && (!next_.empty() || replica_.awaits_batch_end())) {
+  if (!flush_due_ &&
+      (!next_.empty() || replica_.awaits_batch_end() || replica_.leader_contact() != contact)) {
     flush_due_ = true;
     outlets_.flush_soon();
   }

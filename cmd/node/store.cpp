@@ -6,10 +6,12 @@
 #include "cmd/node/log.hpp"
 #include "cmd/node/membership.hpp"
 #include "cmd/node/process.hpp"
+#include "cmd/subcommands.hpp"
 #include "core/kv/command.hpp"
 #include "core/replica/replica.hpp"
 
 #include <atomic>
+#include <charconv>
 #include <chrono>
 #include <utility>
 
@@ -162,7 +164,8 @@ OpenedStore go_on_alone(const NodeOptions& options, DataDirectory& directory) {
                     .http_address = to_string(options.http_advertised),
                     .directory = opened.stores.log.identity().directory,
                     .promote = false};
-  const std::optional<Position> kept = opened.stores.log.begin_new_cluster(fresh, self);
+  const std::optional<Position> kept =
+      opened.stores.log.begin_new_cluster(fresh, self, revision_bump_now(options.bump_revision));
   if (!kept) {
     throw CannotRun(1,
                     "directory " + options.data_directory +
@@ -274,6 +277,23 @@ Incarnation start_at(std::chrono::system_clock::time_point now) {
 }
 
 Incarnation start_now() { return start_at(std::chrono::system_clock::now()); }
+
+std::uint64_t parse_revision_bump(const std::string& text) {
+  constexpr std::uint64_t most = json_safe_limit / 2;
+  std::uint64_t by = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), by);
+  if (error != std::errc{} || end != text.data() + text.size() || by == 0 || by > most) {
+    throw BadUsage("-bump-revision: \"" + text + "\" is not a number from 1 to " +
+                   std::to_string(most) +
+                   "; give more than the number of writes that may have been lost");
+  }
+  return by;
+}
+
+BumpRevision revision_bump_now(std::uint64_t by) {
+  const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
+  return {.wall_us = std::chrono::duration_cast<Duration>(since_1970).count(), .by = by};
+}
 
 void check_store(const NodeOptions& options, DataDirectory& directory) {
   refuse_half_a_backup(options, directory);

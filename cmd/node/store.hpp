@@ -58,4 +58,10 @@ void check_store(const NodeOptions& options, DataDirectory& directory);
 // cluster which one it is, so it may block for the join timeout.
 OpenedStore open_store(const NodeOptions& options, DataDirectory& directory);
 
+// Parses the value of -bump-revision. Throws BadUsage.
+std::uint64_t parse_revision_bump(const std::string& text);
+// Returns the jump for a restore or a forced cluster at the current time. `by` is 0 or the flag's
+// value.
+BumpRevision revision_bump_now(std::uint64_t by);
+
 }  // namespace graftd

@@ -26,7 +26,7 @@ std::uint64_t share_of(const BackupHead& head) {
     leases.grant(id, time);
   }
   return leases.digest().value +
-         StateMachine::digest_of(Counting{head.revision, head.revision}).value;
+         StateMachine::digest_of(Revisions{head.revision, head.revision}).value;
 }
 
 std::uint64_t share_of(const std::vector<Cell>& cells) {
@@ -44,7 +44,7 @@ BackupHead read_head(ByteReader& in) {
   LeaseId last;  // they come in their order, each once
   for (auto& [id, time] : head.leases) {
     id = {in.number()};
-    time = Duration(in.signed_number());
+    time = read_lease_time(in);
     if (id <= last || time <= Duration::zero()) {
       in.fail();
     }
@@ -164,12 +164,19 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::decode(
   if (kind == PieceKind::head && !has_head_) {
     BackupHead head = read_head(in);
     has_head_ = true;
+    revision_ = head.revision;
+    if (revision_ == Revision{} || revision_.value >= json_safe_limit) {
+      return "its revision is out of range";
+    }
     state_ = in.ok() ? share_of(head) : 0;
     part = std::move(head);
   } else if (kind == PieceKind::keys && has_head_) {
     std::vector<Cell> cells(in.count(6));
     for (Cell& cell : cells) {
       cell = read_cell(in);
+      if (cell.versioned.revision > revision_) {
+        return "a key has a later revision than the backup";
+      }
     }
     keys_ += cells.size();
     state_ += share_of(cells);

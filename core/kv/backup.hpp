@@ -23,6 +23,8 @@ struct BackupHead {
   Revision revision;
   std::int64_t time_us = 0;  // since 1970, by the clock of the node that wrote it
   std::vector<std::pair<LeaseId, Duration>> leases;
+  // The users of an etcd snapshot, which cannot be taken over. Not part of the file format.
+  std::vector<std::string> dropped_users{};
 };
 
 // Behind the last key.
@@ -71,6 +73,7 @@ class BackupReader {
   bool began_ = false;
   bool ended_ = false;
   bool has_head_ = false;
+  Revision revision_;
   Digest sum_;
   std::uint64_t keys_ = 0;
   std::uint64_t state_ = 0;

@@ -2,6 +2,7 @@
 
 #include "core/bytes.hpp"
 #include "core/entry.hpp"
+#include "core/kv/leases.hpp"
 #include "core/overloaded.hpp"
 
 #include <algorithm>
@@ -50,8 +51,7 @@ void write_write(ByteWriter& out, const KeyTransaction& transaction) {
 }
 
 void write_session(ByteWriter& out, const InSession& it) {
-  // A kind of its own, by which a member of an older version, and a store that has no history yet,
-  // know what it needs.
+  // A transaction has a kind of its own, so that needs_decoding() can go by the first byte.
   write_kind(out,
              std::holds_alternative<KeyTransaction>(it.write) ? Kind::transaction_in_session
                                                               : Kind::in_session);
@@ -83,6 +83,41 @@ std::optional<Command> read_in_session(ByteReader& in, bool is_transaction) {
   return it;
 }
 
+void write_checkpoint(ByteWriter& out, const LeaseCheckpoint& checkpoint) {
+  write_kind(out, Kind::lease_checkpoint);
+  out.signed_number(checkpoint.clock.count());
+  out.number(checkpoint.as_of.value);
+  out.number(checkpoint.deadlines.size());
+  for (const auto& [id, deadline] : checkpoint.deadlines) {
+    out.number(id.value);
+    out.signed_number(deadline.count());
+  }
+}
+
+LeaseCheckpoint read_checkpoint(ByteReader& in) {
+  LeaseCheckpoint checkpoint{.clock = read_lease_time(in), .as_of = {in.number()}};
+  checkpoint.deadlines.resize(in.count(2));
+  for (auto& [id, deadline] : checkpoint.deadlines) {
+    id = {in.number()};
+    deadline = read_lease_time(in);
+  }
+  return checkpoint;
+}
+
+bool has_kind(std::string_view payload, Kind kind) {
+  return payload.starts_with(static_cast<char>(kind));
+}
+
+bool has_readable_guard(std::string_view payload) {
+  if (!has_kind(payload, Kind::guarded)) {
+    return true;
+  }
+  ByteReader in(ByteReader(payload.substr(1)).text());
+  read_guard(in);
+  // Raft recognizes a configuration by its first byte.
+  return in.finished() && !holds_configuration(without_guard(payload));
+}
+
 std::optional<Command> read_command(ByteReader& in) {
   const auto kind = static_cast<Kind>(in.byte());
   switch (kind) {
@@ -98,7 +133,13 @@ std::optional<Command> read_command(ByteReader& in) {
     case Kind::transaction_in_session:
       return read_in_session(in, kind == Kind::transaction_in_session);
     case Kind::compact_history:
-      return CompactHistory{{in.number()}};
+      return CompactHistory{in.boolean() ? std::optional(Revision{in.number()}) : std::nullopt};
+    case Kind::lease_checkpoint:
+      return read_checkpoint(in);
+    case Kind::bump_revision:
+      return BumpRevision{.wall_us = in.signed_number(), .by = in.number()};
+    case Kind::guarded:
+      break;
     case Kind::transaction:
       return read_transaction(in);
   }
@@ -154,9 +195,48 @@ Member read_member(ByteReader& in) {
   return member;
 }
 
-std::string encode_command(const Command& command) {
+Revision bumped_revision(Revision revision, const BumpRevision& bump) {
+  constexpr std::uint64_t ceiling = json_safe_limit - (std::uint64_t{1} << 40);
+  const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(bump.wall_us, 0));
+  std::uint64_t distance = bump.by;
+  if (distance == 0 && clock > revision.value) {
+    distance = clock - revision.value;
+  } else if (distance == 0) {
+    // The clock is wrong, or an earlier jump went beyond it. This still grows with the clock.
+    constexpr std::uint64_t start_of_2026_us = 1'767'225'600'000'000;
+    distance = 1'000'000'000 + clock - std::min(clock, start_of_2026_us);
+  }
+  const std::uint64_t available = revision.value < ceiling ? ceiling - revision.value : 1;
+  return {revision.value + std::min(distance, available)};
+}
+
+std::optional<AuthGuard> guard_of(std::string_view payload) {
+  if (!has_kind(payload, Kind::guarded)) {
+    return std::nullopt;
+  }
+  ByteReader in(ByteReader(payload.substr(1)).text());
+  return read_guard(in);
+}
+
+std::string_view without_guard(std::string_view payload) {
+  if (!has_kind(payload, Kind::guarded)) {
+    return payload;
+  }
+  ByteReader in(payload.substr(1));
+  in.text();
+  return payload.substr(payload.size() - in.left());
+}
+
+std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard) {
   std::string payload;
   ByteWriter out(payload);
+  if (guard) {
+    std::string bytes;
+    ByteWriter guard_out(bytes);
+    write_guard(guard_out, *guard);
+    write_kind(out, Kind::guarded);
+    out.text(bytes);
+  }
   std::visit(overloaded{
                  [&](const Noop&) { write_kind(out, Kind::noop); },
                  [&](const Put& put) { write_write(out, put); },
@@ -168,7 +248,16 @@ std::string encode_command(const Command& command) {
                  [&](const InSession& it) { write_session(out, it); },
                  [&](const CompactHistory& it) {
                    write_kind(out, Kind::compact_history);
-                   out.number(it.to.value);
+                   out.boolean(it.to.has_value());
+                   if (it.to) {
+                     out.number(it.to->value);
+                   }
+                 },
+                 [&](const LeaseCheckpoint& it) { write_checkpoint(out, it); },
+                 [&](const BumpRevision& it) {
+                   write_kind(out, Kind::bump_revision);
+                   out.signed_number(it.wall_us);
+                   out.number(it.by);
                  },
                  [&](const KeyTransaction& it) { write_write(out, it); },
              },
@@ -179,7 +268,12 @@ std::string encode_command(const Command& command) {
 Digest digest_of_write(const InSession& command) {
   std::string payload;
   ByteWriter out(payload);
-  std::visit([&](const auto& write) { write_write(out, write); }, command.write);
+  std::visit(overloaded{[&](const KeyTransaction& it) {
+                          write_kind(out, Kind::transaction);
+                          write_transaction_body(out, it);
+                        },
+                        [&](const auto& write) { write_write(out, write); }},
+             command.write);
   return digest_of(payload);
 }
 
@@ -190,20 +284,21 @@ const KeyTransaction* transaction_in(const Command& command) {
 }
 
 std::optional<Command> decode_command(std::string_view payload) {
-  ByteReader in(payload);
+  ByteReader in(without_guard(payload));
   std::optional<Command> command = read_command(in);
-  if (!in.finished()) {
+  if (!in.finished() || !has_readable_guard(payload)) {
     command.reset();
   }
   return command;
 }
 
 bool is_readable(std::string_view payload) {
-  if (holds_configuration(payload) || holds_history(payload)) {
+  if (holds_configuration(payload) || needs_decoding(payload)) {
     return decode_command(payload).has_value();
   }
-  return read_writes(
-      payload, [](std::string_view, std::string_view) {}, [](std::string_view) {});
+  return has_readable_guard(payload) &&
+         read_writes(
+             payload, [](std::string_view, std::string_view) {}, [](std::string_view) {});
 }
 
 void read_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes) {
@@ -218,20 +313,17 @@ void read_key_writes(std::string_view payload, Revision revision, std::vector<Ke
 }
 
 bool holds_configuration(std::string_view payload) {
-  return !payload.empty() && payload.front() == static_cast<char>(Kind::configuration);
+  return has_kind(payload, Kind::configuration);
 }
 
 bool holds_session(std::string_view payload) {
-  return !payload.empty() && (payload.front() == static_cast<char>(Kind::in_session) ||
-                              payload.front() == static_cast<char>(Kind::transaction_in_session));
+  const std::string_view command = without_guard(payload);
+  return has_kind(command, Kind::in_session) || has_kind(command, Kind::transaction_in_session);
 }
 
-bool holds_compaction(std::string_view payload) {
-  return !payload.empty() && payload.front() == static_cast<char>(Kind::compact_history);
-}
-
-bool holds_history(std::string_view payload) {
-  return !payload.empty() && payload.front() >= static_cast<char>(Kind::compact_history);
+bool needs_decoding(std::string_view payload) {
+  const std::string_view command = without_guard(payload);
+  return !command.empty() && command.front() >= static_cast<char>(Kind::compact_history);
 }
 
 namespace {
@@ -293,7 +385,7 @@ std::vector<KeyWrite> last_writes(const CarriedOutCommands& commands,
   for (const CarriedOut& command : commands) {
     const std::size_t before = writes.size();
     read_key_writes(command.payload, command.revision, writes);
-    for (std::size_t at = before; command.counted && at < writes.size(); ++at) {
+    for (std::size_t at = before; at < writes.size(); ++at) {
       if (writes[at].value) {
         writes[at].counts = *count++;
       }

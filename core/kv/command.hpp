@@ -3,6 +3,7 @@
 #include "core/bytes.hpp"
 #include "core/configuration.hpp"
 #include "core/entry.hpp"
+#include "core/kv/auth_guard.hpp"
 #include "core/kv/key_map.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/types.hpp"
@@ -21,7 +22,6 @@ namespace graftd {
 struct CarriedOut {
   Revision revision;
   Payload payload;
-  bool counted = false;  // there are Counts for each of its puts
 };
 
 // In the order of the log. A deque, because hundreds of thousands gather, one at a time.
@@ -38,7 +38,7 @@ struct KeyWrite {
 // What is left of these commands: the last write to each key, in the order of the keys. To be
 // worked out by whoever saves it, and not while the commands are carried out.
 std::vector<KeyWrite> last_writes(const CarriedOutCommands& commands,
-                                  const std::deque<Counts>& counts = {});
+                                  const std::deque<Counts>& counts);
 
 // The first entry of a term: lets the leader commit what earlier terms left (thesis §6.4).
 struct Noop {
@@ -87,19 +87,54 @@ struct ChangeConfiguration {
   bool operator==(const ChangeConfiguration&) const = default;
 };
 
-// What was before this revision is forgotten.
+// Compacts the history. Fails if the revision is in the future or is compacted already.
 struct CompactHistory {
-  Revision to;
+  std::optional<Revision> to;  // nullopt: the current revision, which never fails
   bool operator==(const CompactHistory&) const = default;
 };
 
-// What an entry's payload says.
-using Command =
-    std::variant<Noop, Put, Delete, ChangeConfiguration, InSession, CompactHistory, KeyTransaction>;
+// Records how long leases have gone without a keep-alive, so that the next leader can continue the
+// countdown (core/replica/leases.hpp). Times are on the lease clock (core/kv/leases.hpp).
+struct LeaseCheckpoint {
+  Duration clock{};
+  Index as_of{};  // the leader's applied index; leases that were granted after it are not changed
+  std::vector<std::pair<LeaseId, Duration>> deadlines{};  // a deadline of 0 clears the checkpoint
+  bool operator==(const LeaseCheckpoint&) const = default;
+};
 
-// The encoding is part of the stored and of the wire format; its first byte is the kind, so that
-// kinds can be added.
-std::string encode_command(const Command& command);
+// Moves the revision forward and compacts all earlier revisions. A cluster that was restored or
+// forced may have lost writes that clients have seen; the jump keeps their revisions from being
+// used again and makes their watches fail as compacted.
+struct BumpRevision {
+  std::int64_t wall_us = 0;  // the wall clock, in microseconds since 1970
+  std::uint64_t by = 0;      // a fixed distance; with 0 the distance follows from wall_us
+  bool operator==(const BumpRevision&) const = default;
+};
+
+// Returns the revision that follows `revision` after `bump`. Without a fixed distance that is the
+// wall clock in microseconds: no store writes a million revisions per second, so the clock stays
+// ahead of every revision since the previous jump. The result is greater than `revision`, and stays
+// far enough below json_safe_limit for 2^40 more writes unless `revision` is that close already.
+Revision bumped_revision(Revision revision, const BumpRevision& bump);
+
+// What an entry's payload says.
+using Command = std::variant<Noop,
+                             Put,
+                             Delete,
+                             ChangeConfiguration,
+                             InSession,
+                             CompactHistory,
+                             KeyTransaction,
+                             LeaseCheckpoint,
+                             BumpRevision>;
+
+// The encoding is part of the storage and wire formats. The first byte is the CommandKind. A guard
+// is a prefix, which all functions below skip.
+std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard = {});
+// Returns the guard of a readable payload, if it has one.
+std::optional<AuthGuard> guard_of(std::string_view payload);
+// Returns the payload after its guard, or an empty string if the guard's length is malformed.
+std::string_view without_guard(std::string_view payload);
 // In a session or not; null: it is another command.
 const KeyTransaction* transaction_in(const Command& command);
 // Of the write alone, as if it were in no session: what a repeated one must be equal to.
@@ -114,10 +149,8 @@ void read_key_writes(std::string_view payload, Revision revision, std::vector<Ke
 bool holds_configuration(std::string_view payload);
 // The same for an InSession.
 bool holds_session(std::string_view payload);
-// The same for a CompactHistory.
-bool holds_compaction(std::string_view payload);
-// The same for what begins a history if there is none: members of older versions cannot read it.
-bool holds_history(std::string_view payload);
+// Returns true for the commands that read_writes() cannot handle, other than a configuration.
+bool needs_decoding(std::string_view payload);
 
 // The first byte of a payload.
 enum class CommandKind : std::uint8_t {
@@ -129,6 +162,9 @@ enum class CommandKind : std::uint8_t {
   compact_history = 5,
   transaction = 6,
   transaction_in_session = 7,
+  lease_checkpoint = 8,
+  bump_revision = 9,
+  guarded = 10,
 };
 
 // What a payload does to keys, in its order: `put(key, value)` and `erase(key)` are called with
@@ -137,7 +173,7 @@ enum class CommandKind : std::uint8_t {
 // does not say.
 template <class Put, class Erase>
 bool read_writes(std::string_view payload, Put put, Erase erase) {
-  ByteReader in(payload);
+  ByteReader in(without_guard(payload));
   auto kind = static_cast<CommandKind>(in.byte());
   if (kind == CommandKind::in_session) {
     in.text();  // the client
@@ -168,6 +204,9 @@ bool read_writes(std::string_view payload, Put put, Erase erase) {
     case CommandKind::compact_history:
     case CommandKind::transaction:
     case CommandKind::transaction_in_session:
+    case CommandKind::lease_checkpoint:
+    case CommandKind::bump_revision:
+    case CommandKind::guarded:
       break;
   }
   return false;

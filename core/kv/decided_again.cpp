@@ -59,7 +59,7 @@ std::optional<Decision> StateMachine::decide_again(const KeyTransaction& transac
   const auto read = [&](const ReadKeys& it, std::size_t at) -> std::optional<OperationResult> {
     const std::optional<Revision> then =
         it.at != Revision{} ? it.at : revision_for(it.keys, operations, at, first);
-    return then && history_ && *then >= history_->compacted()
+    return then && *then >= history_.compacted()
                ? std::optional<OperationResult>(
                      this->read({it.keys, it.keys_max, *then, it.extent}, bytes_listed))
                : std::nullopt;
@@ -68,10 +68,10 @@ std::optional<Decision> StateMachine::decide_again(const KeyTransaction& transac
     const Operations all = operations;
     const bool is_alone =
         !writes_into(keys, all.first(at)) && !writes_into(keys, all.subspan(at + 1));
-    if (first.changed && (!is_alone || first.revision <= history_->compacted())) {
+    if (first.changed && (!is_alone || first.revision < history_.compacted())) {
       return std::nullopt;
     }
-    return KeysErased{first.changed ? erased_at(*history_, first.revision, keys) : 0};
+    return KeysErased{first.changed ? erased_at(history_, first.revision, keys) : 0};
   };
   for (std::size_t at = 0; at < operations.size(); ++at) {
     std::optional<OperationResult> result = std::visit(

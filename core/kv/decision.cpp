@@ -35,10 +35,10 @@ bool compare(const Versioned* version, const Comparison& it) {
     case KeyField::value:
       return version != nullptr && compare(version->value, it.relation, it.value);
     case KeyField::version:
-      have = version != nullptr ? number_of(*version) : 0;
+      have = version != nullptr ? version->counts.version : 0;
       break;
     case KeyField::created:
-      have = version != nullptr ? created_of(*version).value : 0;
+      have = version != nullptr ? version->counts.created.value : 0;
       break;
     case KeyField::revision:
       have = version != nullptr ? version->revision.value : 0;
@@ -81,46 +81,39 @@ std::uint64_t StateMachine::count(const EraseKeys& erase) const {
 
 namespace {
 
-bool reads_past(const KeyTransaction& transaction) {
-  const auto is_of_past = [](const Operation& operation) {
-    const auto* read = std::get_if<ReadKeys>(&operation);
-    const auto* inner = std::get_if<InnerTransaction>(&operation);
-    return (read != nullptr && read->at != Revision{}) ||
-           (inner != nullptr && reads_past(inner->one.front()));
-  };
-  return std::ranges::any_of(transaction.then, is_of_past) ||
-         std::ranges::any_of(transaction.otherwise, is_of_past);
+bool may_use(const Lease& lease, const AuthGuard& guard) {
+  return !guard.lease_keys || has_only_keys_in(lease, *guard.lease_keys);
 }
 
 }  // namespace
 
-// Most do not read the past, and need not be decided twice for it.
-bool StateMachine::reads_forgotten(const KeyTransaction& transaction) const {
-  if (!reads_past(transaction)) {
-    return false;
+Flaw StateMachine::flaw_in(LeaseId tied_to,
+                           const GrantLease* granted,
+                           const AuthGuard& guard) const {
+  const Lease* lease = leases_.find(tied_to);
+  if (lease == nullptr) {
+    const bool is_new =
+        granted != nullptr && (tied_to == lease_granted_here || tied_to == granted->id);
+    return tied_to == LeaseId{} || is_new ? Flaw::none : Flaw::lease_missing;
   }
-  Course course;
-  find_course(transaction, course);
-  return std::ranges::any_of(course.operations, [this](const Operation* operation) {
-    const auto* read = std::get_if<ReadKeys>(operation);
-    return read != nullptr && read->at != Revision{} &&
-           (!history_ || read->at < history_->compacted());
-  });
+  if (!may_use(*lease, guard)) {
+    return Flaw::forbidden;
+  }
+  return lease->keys.size() >= erased_max ? Flaw::too_many_keys : Flaw::none;
 }
 
-Flaw StateMachine::flaw_in(LeaseId tied_to, const GrantLease* granted) const {
-  const Lease* lease = leases_.find(tied_to);
-  const bool is_new =
-      granted != nullptr && (tied_to == lease_granted_here || tied_to == granted->id);
-  if (tied_to != LeaseId{} && lease == nullptr && !is_new) {
+Flaw StateMachine::flaw_in(const EndLease& end, const AuthGuard& guard) const {
+  const Lease* lease = leases_.find(end.id);
+  if (lease == nullptr || (end.as_of != Index{} && lease->granted > end.as_of)) {
     return Flaw::lease_missing;
   }
-  return lease != nullptr && lease->keys.size() >= erased_max ? Flaw::too_many_keys : Flaw::none;
+  return may_use(*lease, guard) ? Flaw::none : Flaw::forbidden;
 }
 
 // What cannot be carried out as a whole is not begun. A lease is granted before all else, and ended
 // alone, so that no list contradicts itself, whoever has written it.
-Flaw StateMachine::flaw_in(const std::vector<const Operation*>& operations) const {
+Flaw StateMachine::flaw_in(const std::vector<const Operation*>& operations,
+                           const AuthGuard& guard) const {
   const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLease>(operations.front());
   if (grant != nullptr && (grant->id == lease_granted_here || leases_.find(grant->id) != nullptr)) {
     return Flaw::lease_taken;
@@ -129,19 +122,24 @@ Flaw StateMachine::flaw_in(const std::vector<const Operation*>& operations) cons
   for (const Operation* operation : operations) {
     const Flaw flaw = std::visit(
         overloaded{
-            [&](const KeyValue& it) { return flaw_in(it.lease, grant); },
+            [&](const KeyValue& it) { return flaw_in(it.lease, grant, guard); },
             [&](const ChangeKey& it) {
-              return values_.find(it.key) == nullptr ? Flaw::key_missing
-                                                     : flaw_in(it.lease.value_or(LeaseId{}), grant);
+              return values_.find(it.key) == nullptr
+                         ? Flaw::key_missing
+                         : flaw_in(it.lease.value_or(LeaseId{}), grant, guard);
             },
-            [&](const ReadKeys& it) { return it.at > revision_ ? Flaw::not_yet : Flaw::none; },
+            [&](const ReadKeys& it) {
+              const bool is_compacted = it.at != Revision{} && it.at < history_.compacted();
+              return it.at > revision_ ? Flaw::not_yet
+                     : is_compacted    ? Flaw::compacted
+                                       : Flaw::none;
+            },
             [&](const EraseKeys& it) {
               erased += count(it);
               return erased > erased_max ? Flaw::too_many_keys : Flaw::none;
             },
             [&](const EndLease& it) {
-              return operations.size() > 1 || leases_.find(it.id) == nullptr ? Flaw::lease_missing
-                                                                             : Flaw::none;
+              return operations.size() > 1 ? Flaw::lease_missing : flaw_in(it, guard);
             },
             [&](const GrantLease& it) { return &it == grant ? Flaw::none : Flaw::lease_taken; },
             [](const InnerTransaction&) { return Flaw::none; },
@@ -171,17 +169,30 @@ void StateMachine::find_course(const KeyTransaction& transaction, Course& course
   }
 }
 
-Decision StateMachine::decide(Index index, Revision at, const KeyTransaction& transaction) {
+StateMachine::Done StateMachine::decide(Index index,
+                                        const KeyTransaction& transaction,
+                                        const AuthGuard& guard) {
   Course course;
   find_course(transaction, course);
   const Flaw flaw =
-      course.keys_compared > erased_max ? Flaw::too_many_keys : flaw_in(course.operations);
+      course.keys_compared > erased_max ? Flaw::too_many_keys : flaw_in(course.operations, guard);
   if (flaw != Flaw::none) {
     const bool held = course.keys_compared <= erased_max && course.held.front();
-    return {.held = held, .results = {}, .flaw = flaw};
+    return {.revision = revision_,
+            .decision = Decision{.held = held, .results = {}, .flaw = flaw},
+            .flaw = flaw};
   }
-  Doing doing{.index = index, .at = at, .held = course.held.begin()};
-  return carry_out(transaction, doing);
+  const LeaseId drawn = transaction.new_lease_id;
+  Doing doing{.index = index,
+              .at = revision_.next(),
+              .held = course.held.begin(),
+              .new_lease_id = drawn != LeaseId{} ? drawn : LeaseId{index.value}};
+  Decision decision = carry_out(transaction, doing);
+  history_.end_revision();
+  return {.revision = revision_,
+          .decision = std::move(decision),
+          .granted = doing.granted,
+          .ended = doing.ended};
 }
 
 Decision StateMachine::carry_out(const KeyTransaction& transaction, Doing& doing) {
@@ -193,44 +204,43 @@ Decision StateMachine::carry_out(const KeyTransaction& transaction, Doing& doing
 }
 
 OperationResult StateMachine::carry_out(const Operation& operation, Doing& doing) {
-  return std::visit(
-      overloaded{
-          [&](const KeyValue& it) {
-            put_decided(it.key,
-                        it.value,
-                        it.lease == lease_granted_here ? doing.granted : it.lease,
-                        doing.at);
-            return OperationResult{};
-          },
-          [&](const ChangeKey& it) {
-            change(it, doing);
-            return OperationResult{};
-          },
-          [&](const EraseKeys& it) -> OperationResult {
-            return KeysErased{erase_all(doing.at, it)};
-          },
-          [&](const ReadKeys& it) -> OperationResult {
-            if (it.at != Revision{} && it.at < history_->compacted()) {
-              return PastForgotten{};
-            }
-            if (it.at != Revision{}) {
-              end_revision();  // what was is found behind what this transaction has done so far
-            }
-            return read(it, doing.bytes_listed);
-          },
-          [&](const GrantLease& it) -> OperationResult {
-            doing.granted = it.id == LeaseId{} ? free_lease(doing.index) : it.id;
-            leases_.grant(doing.granted, it.time);
-            return LeaseGranted{doing.granted, it.time};
-          },
-          [&](const EndLease& it) -> OperationResult {
-            return KeysErased{end_lease(doing.at, it.id)};
-          },
-          [&](const InnerTransaction& it) -> OperationResult {
-            return InnerDecision{{carry_out(it.one.front(), doing)}};
-          },
-      },
-      operation);
+  return std::visit(overloaded{
+                        [&](const KeyValue& it) {
+                          put_decided(it.key,
+                                      it.value,
+                                      it.lease == lease_granted_here ? doing.granted : it.lease,
+                                      doing.at);
+                          return OperationResult{};
+                        },
+                        [&](const ChangeKey& it) {
+                          change(it, doing);
+                          return OperationResult{};
+                        },
+                        [&](const EraseKeys& it) -> OperationResult {
+                          return KeysErased{erase_all(doing.at, it)};
+                        },
+                        [&](const ReadKeys& it) -> OperationResult {
+                          if (it.at != Revision{}) {
+                            history_.end_revision();  // what was is found behind what this
+                                                      // transaction has done so far
+                          }
+                          return read(it, doing.bytes_listed);
+                        },
+                        [&](const GrantLease& it) -> OperationResult {
+                          doing.granted =
+                              it.id == LeaseId{} ? free_lease(doing.new_lease_id) : it.id;
+                          leases_.grant(doing.granted, it.time, doing.index);
+                          return LeaseGranted{doing.granted, it.time};
+                        },
+                        [&](const EndLease& it) -> OperationResult {
+                          doing.ended = it.id;
+                          return KeysErased{end_lease(doing.at, it.id)};
+                        },
+                        [&](const InnerTransaction& it) -> OperationResult {
+                          return InnerDecision{{carry_out(it.one.front(), doing)}};
+                        },
+                    },
+                    operation);
 }
 
 void StateMachine::put_decided(std::string_view key,
@@ -251,11 +261,12 @@ void StateMachine::change(const ChangeKey& it, const Doing& doing) {
               doing.at);
 }
 
-// An entry has a number that no other has, but somebody may have chosen it for a lease.
-LeaseId StateMachine::free_lease(Index index) const {
-  LeaseId id{index.value};
-  while (leases_.find(id) != nullptr) {
-    ++id.value;
+// Returns the first unused ID from `wanted` on. IDs run from 1 to json_safe_limit - 1 and wrap
+// around.
+LeaseId StateMachine::free_lease(LeaseId wanted) const {
+  LeaseId id{wanted.value % json_safe_limit};
+  while (id == LeaseId{} || leases_.find(id) != nullptr) {
+    id.value = (id.value + 1) % json_safe_limit;
   }
   return id;
 }

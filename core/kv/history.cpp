@@ -4,6 +4,7 @@
 #include "core/ensure.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace graftd {
@@ -23,6 +24,7 @@ void write_change(ByteWriter& out, const KeyChange& it) {
   out.text(it.key);
   out.number(it.at.value);
   out.number(it.previous.value);
+  out.number(it.order);
   if (it.before) {
     out.text(it.before->value);
     out.number(it.before->revision.value);
@@ -37,6 +39,7 @@ KeyChange read_past_change(ByteReader& in) {
   it.key = in.text();
   it.at = {in.number()};
   it.previous = {in.number()};
+  it.order = static_cast<std::uint32_t>(in.number());
   if ((flags & was_there_flag) != 0) {
     Versioned& before = it.before.emplace();
     before.value = in.text();
@@ -53,6 +56,10 @@ KeyChange read_past_change(ByteReader& in) {
 
 void History::add(KeyChange change) {
   ensure(change.at > compacted_, "what is compacted does not change");
+  if (changes_.empty() || changes_.back().at != change.at) {
+    next_order_ = 0;
+  }
+  change.order = next_order_++;
   if (change.before) {
     change.previous = change.before->revision;
   } else if (const auto gone = gone_.find(change.key); gone != gone_.end()) {
@@ -68,10 +75,14 @@ void History::add(KeyChange change) {
 }
 
 bool History::keep(KeyChange change) {
-  if (change.previous > compacted_ && change.previous < change.at) {
-    const std::size_t before = place_of(change.previous, change.key);
+  if (change.previous != Revision{} && change.previous >= retained_ &&
+      change.previous < change.at) {
+    std::size_t before = place_of(change.previous, change.key);
     if (before == changes_.size() || changes_[before].key != change.key) {
       return false;
+    }
+    while (changes_again(before)) {
+      ++before;
     }
     changes_[before].following = change.at;
   }
@@ -94,7 +105,9 @@ void History::end_revision() {
     --begin;
   }
   if (end - begin > 1) {
-    std::sort(begin, end, [](const KeyChange& a, const KeyChange& b) { return a.key < b.key; });
+    std::sort(begin, end, [](const KeyChange& a, const KeyChange& b) {
+      return std::tie(a.key, a.order) < std::tie(b.key, b.order);
+    });
   }
 }
 
@@ -116,33 +129,37 @@ std::size_t History::place_of(Revision at, std::string_view key) const {
   return static_cast<std::size_t>(place - begin);
 }
 
-void History::compact(Revision to) {
-  compacted_ = std::max(compacted_, to);
-  forget_some();
-}
-
-bool History::forget_some() {
+bool History::discard_compacted(Revision keep_from) {
+  retained_ = std::max(retained_, std::min(compacted_, keep_from));
   for (std::size_t left = dropped_at_once_max;
-       !changes_.empty() && changes_.front().at <= compacted_;
+       left > 0 && !changes_.empty() && changes_.front().at < retained_;
        --left) {
-    if (left == 0) {
-      return false;
-    }
     const KeyChange& oldest = changes_.front();
-    const auto gone = gone_.find(oldest.key);
-    if (gone != gone_.end() && gone->second <= compacted_) {
-      gone_.erase(gone);
+    if (oldest.erased) {
+      const auto gone = gone_.find(oldest.key);
+      if (gone != gone_.end() && gone->second < retained_) {
+        gone_.erase(gone);
+      }
     }
     bytes_ -= weight_of(oldest);
     ++dropped_;
     changes_.pop_front();
   }
-  return true;
+  return changes_.empty() || changes_.front().at >= compacted_;
+}
+
+void History::restart_at(Revision revision) {
+  compacted_ = retained_ = revision;
+  dropped_ += changes_.size();
+  changes_.clear();
+  gone_.clear();
+  open_page_.clear();
+  bytes_ = 0;
 }
 
 bool History::operator==(const History& other) const {
   const auto begin = [](const History& it) {
-    return it.changes_.begin() + static_cast<std::ptrdiff_t>(it.place_of(it.compacted_.next()));
+    return it.changes_.begin() + static_cast<std::ptrdiff_t>(it.place_of(it.compacted_));
   };
   return compacted_ == other.compacted_ &&
          std::equal(begin(*this), changes_.end(), begin(other), other.changes_.end());
@@ -155,21 +172,28 @@ Revision History::revision_behind(std::size_t changes) const {
   return changes_[std::min(changes, changes_.size() - 1)].at;
 }
 
-const KeyChange& History::change_at(std::string_view key, Revision at) const {
+std::size_t History::change_at(std::string_view key, Revision at) const {
   const std::size_t place = place_of(at, key);
   ensure(place < changes_.size() && changes_[place].at == at && changes_[place].key == key,
-         "each change since then is known");
-  return changes_[place];
+         "the history has every change since its oldest revision");
+  return place;
 }
 
-const Versioned* History::result_of(const KeyChange& change, const Versioned* now) const {
+bool History::changes_again(std::size_t place) const {
+  return place + 1 < changes_.size() && changes_[place + 1].at == changes_[place].at &&
+         changes_[place + 1].key == changes_[place].key;
+}
+
+const Versioned* History::result_of(std::size_t place, const Versioned* now) const {
+  const KeyChange& change = changes_[place];
   if (change.erased) {
     return nullptr;
   }
-  if (change.following == Revision{}) {
+  const bool again = changes_again(place);
+  if (!again && change.following == Revision{}) {
     return now;
   }
-  const KeyChange& next = change_at(change.key, change.following);
+  const KeyChange& next = changes_[again ? place + 1 : change_at(change.key, change.following)];
   return next.before ? &*next.before : nullptr;
 }
 
@@ -181,19 +205,23 @@ Revision History::last_change_of(std::string_view key, const Versioned* now) con
   return gone == gone_.end() ? Revision{} : gone->second;
 }
 
-std::optional<std::vector<const KeyChange*>> History::changes_of(std::string_view key,
-                                                                 const Versioned* now,
-                                                                 Revision from) const {
+std::optional<std::vector<std::size_t>> History::changes_of(std::string_view key,
+                                                            const Versioned* now,
+                                                            Revision from) const {
   constexpr std::size_t followed_max = 1000;
-  std::vector<const KeyChange*> changes;
-  for (Revision at = last_change_of(key, now); at >= from; at = changes.back()->previous) {
-    if (changes.size() == followed_max) {
+  std::vector<std::size_t> places;
+  for (Revision at = last_change_of(key, now); at >= from;) {
+    if (places.size() >= followed_max) {
       return std::nullopt;
     }
-    changes.push_back(&change_at(key, at));
+    places.push_back(change_at(key, at));
+    at = changes_[places.back()].previous;
+    while (changes_again(places.back())) {
+      places.push_back(places.back() + 1);
+    }
   }
-  std::ranges::reverse(changes);
-  return changes;
+  std::ranges::sort(places);
+  return places;
 }
 
 const Versioned* History::find(std::string_view key, const Versioned* now, Revision at) const {
@@ -202,9 +230,9 @@ const Versioned* History::find(std::string_view key, const Versioned* now, Revis
   if (last <= at) {
     return now;
   }
-  const KeyChange* change = &change_at(key, last);
+  const KeyChange* change = &changes_[change_at(key, last)];
   while (change->previous > at) {
-    change = &change_at(key, change->previous);
+    change = &changes_[change_at(key, change->previous)];
   }
   return change->before ? &*change->before : nullptr;
 }
@@ -221,7 +249,7 @@ void History::close_page() {
 History::Unsaved History::take_unsaved() {
   close_page();
   Unsaved unsaved{.pages = std::exchange(unsaved_, {}), .compacted = {}};
-  while (!pages_.empty() && pages_.front().last <= compacted_) {
+  while (!pages_.empty() && pages_.front().last < compacted_) {
     unsaved.compacted.push_back(pages_.front().number);
     pages_.pop_front();
   }
@@ -251,8 +279,16 @@ bool History::discard_some(std::size_t changes) {
   return changes_.empty();
 }
 
+std::optional<Revision> History::needed_by(const Reader& reader) const {
+  if (reader.passed < dropped_) {
+    return std::nullopt;
+  }
+  const std::uint64_t place = reader.passed - dropped_;
+  return place < changes_.size() ? changes_[place].at : reader.up_to.next();
+}
+
 std::optional<History::Page> History::read(Reader& reader) const {
-  reader.passed = std::max(reader.passed, dropped_);
+  ensure(reader.passed >= dropped_, "the changes that a reader needs are retained");
   Page page{.number = reader.pages + 1, .bytes = {}};
   ByteWriter out(page.bytes);
   for (std::uint64_t at = reader.passed - dropped_; at < changes_.size(); ++at) {
@@ -279,13 +315,13 @@ bool History::load(std::uint64_t number, std::string_view bytes) {
 }
 
 bool History::complete(Revision compacted, Revision newest) {
-  compacted_ = compacted;
-  Revision last = compacted;
+  compacted_ = retained_ = compacted;
+  Revision last = std::max(compacted, Revision{1});  // neither need have changes
   for (auto& [number, changes] : std::exchange(loading_, {})) {
     pages_.push_back({.number = number, .last = changes.back().at});
     pages_made_ = number;
     for (KeyChange& change : changes) {
-      if (change.at <= compacted) {
+      if (change.at < compacted) {
         continue;
       }
       if (change.at != last && change.at != last.next()) {

@@ -3,6 +3,7 @@
 #include "core/kv/key_map.hpp"
 #include "core/types.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -22,6 +23,7 @@ struct KeyChange {
   Revision following;               // when it changed next; 0: it is now as this change left it
   std::optional<Versioned> before;  // nothing: it was not there
   bool erased = false;
+  std::uint32_t order = 0;  // position among the changes of its revision, in operation order
   bool operator==(const KeyChange&) const = default;
 };
 
@@ -32,30 +34,32 @@ struct KeyChange {
 // nowhere; what a key was at a revision is what the first change after that says, or else what the
 // key is now; and to compact is to drop the oldest changes.
 //
-// A store counts its revisions from the moment on that it has a history: from its first transaction
-// on, which members of older versions could not read. Until then a revision is the index of an
-// entry, so it goes on from there.
+// Compaction has two steps. compact() moves the replicated boundary. discard_compacted() later
+// frees the memory, at a time that each member chooses for itself, so that a watch or a snapshot
+// transfer that is under way can finish. The changes of the compacted revision itself are kept,
+// because a watch may start there.
 class History {
  public:
-  // Nothing is known of what was before this revision.
-  explicit History(Revision begin = {}) : compacted_(begin) {}
-
-  // In the order of their revisions. When its key changed before, it finds out by itself.
+  // Appends a change. Revisions must not decrease. Fills in `previous` and `order`.
   void add(KeyChange change);
-  // All of the last revision are there.
+  // Must be called after the changes of a revision were added and before any of them is looked up.
   void end_revision();
 
-  // Reading goes back to here.
+  // The oldest revision that a new read or watch may name; 0 if there was no compaction.
   Revision compacted() const { return compacted_; }
 
-  // What was before `to` is forgotten at once. Of the changes up to there so many are dropped, and
-  // the rest by further calls of forget_some(): all at once would take too long.
-  static constexpr std::size_t dropped_at_once_max = 2000;
-  void compact(Revision to);
-  // True when none is left.
-  bool forget_some();
+  // The oldest revision whose changes are all still in memory. Never above compacted().
+  Revision retained() const { return retained_; }
 
-  // The first revision behind so many changes; the last one if there are fewer.
+  void compact(Revision to) { compacted_ = std::max(compacted_, to); }
+
+  // Frees up to dropped_at_once_max changes that are older than both compacted() and `keep_from`.
+  // Returns true if no change older than compacted() is left.
+  static constexpr std::size_t dropped_at_once_max = 2000;
+  bool discard_compacted(Revision keep_from = {json_safe_limit});
+  // Discards all changes and continues after `revision`, which has no changes and is compacted.
+  void restart_at(Revision revision);
+  // Returns the revision of the change that follows the first `changes`, or of the last change.
   Revision revision_behind(std::size_t changes) const;
 
   // In memory, near enough for limits.
@@ -63,24 +67,24 @@ class History {
 
   std::size_t size() const { return changes_.size(); }
 
-  // In the order of their revisions, each of which has one at least, and of their keys. The first
-  // ones may be compacted.
+  // Sorted by revision, key and order. Every revision in between has at least one change.
   const std::deque<KeyChange>& changes() const { return changes_; }
 
-  // The first change of this revision, which is not compacted; their number behind the last one.
+  // Returns the position in changes() of the first change at or after this revision.
   std::size_t place_of(Revision at) const { return place_of(at, ""); }
 
-  // What a key became by one of its changes; `now` is what it is. Null: it was gone.
-  const Versioned* result_of(const KeyChange& change, const Versioned* now) const;
-
+  // Returns the key as the change at `place` left it, or null if that change deleted it. `now` is
+  // the key's current version, or null.
+  const Versioned* result_of(std::size_t place, const Versioned* now) const;
   // What a key was at a revision that is not compacted; `now` is what it is. Null: not there.
   const Versioned* find(std::string_view key, const Versioned* now, Revision at) const;
 
-  // The changes of one key from a revision on that is not compacted, the oldest first, in a time
-  // that does not grow with those of others. Nothing: there are too many for that.
-  std::optional<std::vector<const KeyChange*>> changes_of(std::string_view key,
-                                                          const Versioned* now,
-                                                          Revision from) const;
+  // Returns the positions of one key's changes from revision `from` on, oldest first, in time that
+  // does not depend on other keys. Returns nullopt if there are too many. Requires from >=
+  // retained().
+  std::optional<std::vector<std::size_t>> changes_of(std::string_view key,
+                                                     const Versioned* now,
+                                                     Revision from) const;
 
   // Keys that are gone, and when they went, as far as that is not compacted.
   const std::map<std::string, Revision, std::less<>>& gone() const { return gone_; }
@@ -109,14 +113,20 @@ class History {
   Unsaved take_unsaved();
 
   // The next changes up to this revision, as many as make a page, for a reader that has passed so
-  // many. What is compacted meanwhile it need not have. Nothing: there are no more.
+  // many. The caller must retain the changes that it has yet to read. Nothing: there are no more.
   struct Reader {
     std::uint64_t passed = 0;  // of all that there ever were
     Revision up_to;
     std::uint64_t pages = 0;
   };
 
-  Reader read_from_here(Revision up_to) const { return {dropped_, up_to, 0}; }
+  Reader read_from_here(Revision up_to) const {
+    return {dropped_ + place_of(compacted_), up_to, 0};
+  }
+
+  // Returns the revision that must be retained for this reader, or nullopt if changes that it had
+  // not read were discarded.
+  std::optional<Revision> needed_by(const Reader& reader) const;
 
   std::optional<Page> read(Reader& reader) const;
 
@@ -144,7 +154,11 @@ class History {
   bool keep(KeyChange change);
   // The first one that is not before this key at this revision; their number if all are.
   std::size_t place_of(Revision at, std::string_view key) const;
-  const KeyChange& change_at(std::string_view key, Revision at) const;
+  // The position of the first change of this key at this revision, which must exist.
+  std::size_t change_at(std::string_view key, Revision at) const;
+  // Whether the change after `place` is of the same key and revision. Nested transactions allow
+  // that.
+  bool changes_again(std::size_t place) const;
   // 0: it never changed, as far as that is known.
   Revision last_change_of(std::string_view key, const Versioned* now) const;
   void close_page();
@@ -152,6 +166,8 @@ class History {
   std::deque<KeyChange> changes_;
   std::map<std::string, Revision, std::less<>> gone_;
   Revision compacted_;
+  Revision retained_;
+  std::uint32_t next_order_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t dropped_ = 0;  // of all that there ever were
 

@@ -13,8 +13,7 @@
 
 namespace graftd {
 
-// How a key became what it is, and what it is tied to. All are 0 for what was written before its
-// store counted: then it is as if its last write had made the key.
+// A key's MVCC metadata besides its modification revision.
 struct Counts {
   Revision created;           // of the write that made the key
   std::uint64_t version = 0;  // writes since then, that one included
@@ -29,16 +28,6 @@ struct Versioned {
   bool operator==(const Versioned&) const = default;
 };
 
-inline Revision created_of(const Versioned& version) {
-  return version.counts.version == 0 ? version.revision : version.counts.created;
-}
-
-// 1 for a key that was written once.
-inline std::uint64_t number_of(const Versioned& version) {
-  return version.counts.version == 0 ? 1 : version.counts.version;
-}
-
-// For formats that have them.
 void write_counts(ByteWriter& out, const Counts& counts);
 Counts read_counts(ByteReader& in);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/bytes.hpp"
+#include "core/kv/command.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>
@@ -13,13 +14,24 @@
 
 namespace graftd {
 
-// Keys are tied to a lease and go with it, all in one revision. How much time it has left is no
-// part of the state: a leader alone counts it (core/replica/leases.hpp).
+// A lease and its keys, which are deleted in one revision when the lease ends. Only the leader
+// knows exactly how much time is left (core/replica/leases.hpp).
 struct Lease {
-  Duration time;  // from one sign of life of its holder to the end
-  std::set<std::string, std::less<>> keys;
+  Duration time;    // the TTL
+  Index granted{};  // the entry that granted it; 0 if it came from a backup
+  // The expiry on the lease clock according to the last checkpoint. 0 means that there is no
+  // checkpoint, so a new leader must assume that the lease has just been renewed.
+  Duration deadline{};
+  std::set<std::string, std::less<>> keys{};
   bool operator==(const Lease&) const = default;
 };
+
+// Returns true if every key of the lease is in one of the ranges. Takes logarithmic time per range.
+bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges);
+
+// Reads a TTL or a time on the lease clock. Fails the reader if the value is negative or so large
+// that adding two of them could overflow.
+Duration read_lease_time(ByteReader& in);
 
 // The leases of a store, part of the replicated state.
 class Leases {
@@ -29,7 +41,13 @@ class Leases {
   // Null: there is none.
   const Lease* find(LeaseId id) const;
 
-  void grant(LeaseId id, Duration time);
+  // The lease clock as of the last checkpoint. It runs only while a leader is in contact with a
+  // quorum.
+  Duration clock() const { return clock_; }
+
+  void grant(LeaseId id, Duration time, Index granted = {});
+  // Ignores leases that do not exist.
+  void apply(const LeaseCheckpoint& checkpoint);
   // Its keys must be gone.
   void end(LeaseId id);
 
@@ -49,9 +67,11 @@ class Leases {
   // Of the leases themselves; what is tied to them, the keys tell.
   Digest digest() const { return {digest_}; }
 
-  bool operator==(const Leases& other) const { return leases_ == other.leases_; }
+  bool operator==(const Leases& other) const {
+    return leases_ == other.leases_ && clock_ == other.clock_;
+  }
 
-  // ---- for snapshots: outside, each is a record, without its keys ----
+  // ---- for snapshots: outside, each is a record, without its keys; the clock has ID 0 ----
 
   struct Saved {
     LeaseId id;
@@ -66,10 +86,16 @@ class Leases {
   // The state on the disk was replaced by an earlier one, which has these.
   void go_on_from(const Leases& saved);
 
-  static std::string bytes_of(Duration time);
+  static std::string bytes_of(const Lease& lease);
   static Digest digest_of(LeaseId id, std::string_view bytes);
 
  private:
+  std::optional<std::string> record_of(LeaseId id) const;
+  // Runs `edit`, which changes the record `id`, and updates the digest.
+  template <class Edit>
+  void update(LeaseId id, Edit edit);
+
+  Duration clock_{};
   std::map<LeaseId, Lease> leases_;
   std::set<LeaseId> changed_;
   std::uint64_t digest_ = 0;

@@ -18,9 +18,8 @@ enum class OutcomeKind : std::uint8_t {
   unknown = 6,
   listed = 7,
   decided = 8,
-  written = 9,  // applied, with a revision
-  renewed = 10,
-  leases = 11,
+  renewed = 9,
+  leases = 10,
 };
 
 void put_kind(ByteWriter& out, OutcomeKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
@@ -59,7 +58,7 @@ MembersReport read_members(ByteReader& in) {
 Refused read_refused(ByteReader& in) {
   Refused refused;
   const std::uint8_t code = in.byte();
-  if (code > static_cast<std::uint8_t>(ErrorCode::key_repeated)) {
+  if (code > static_cast<std::uint8_t>(ErrorCode::auth_changed)) {
     in.fail();
   }
   refused.code = static_cast<ErrorCode>(code);
@@ -104,12 +103,9 @@ void write_leases(ByteWriter& out, const LeasesReport& report) {
 void write_outcome(ByteWriter& out, const Outcome& outcome) {
   std::visit(overloaded{
                  [&](const Applied& it) {
-                   const bool has_revision = it.revision != Revision{};
-                   put_kind(out, has_revision ? OutcomeKind::written : OutcomeKind::applied);
+                   put_kind(out, OutcomeKind::applied);
                    out.number(it.index.value);
-                   if (has_revision) {
-                     out.number(it.revision.value);
-                   }
+                   out.number(it.revision.value);
                  },
                  [&](const Found& it) {
                    put_kind(out, OutcomeKind::found);
@@ -142,6 +138,7 @@ void write_outcome(ByteWriter& out, const Outcome& outcome) {
                  [&](const Listed& it) {
                    put_kind(out, OutcomeKind::listed);
                    out.number(it.revision.value);
+                   out.number(it.current.value);
                    write_listing(out, it.listing);
                  },
                  [&](const Decided& it) {
@@ -166,7 +163,7 @@ void write_outcome(ByteWriter& out, const Outcome& outcome) {
 Outcome read_outcome(ByteReader& in) {
   switch (static_cast<OutcomeKind>(in.byte())) {
     case OutcomeKind::applied:
-      return Applied{{in.number()}};
+      return Applied{.index = {in.number()}, .revision = {in.number()}};
     case OutcomeKind::found: {
       Found found;
       found.value = in.text();
@@ -184,6 +181,7 @@ Outcome read_outcome(ByteReader& in) {
     case OutcomeKind::listed: {
       Listed listed;
       listed.revision = {in.number()};
+      listed.current = {in.number()};
       listed.listing = read_listing(in);
       return listed;
     }
@@ -201,12 +199,6 @@ Outcome read_outcome(ByteReader& in) {
     }
     case OutcomeKind::leases:
       return read_leases(in);
-    case OutcomeKind::written: {
-      Applied applied;
-      applied.index = {in.number()};
-      applied.revision = {in.number()};
-      return applied;
-    }
   }
   in.fail();
   return Missing{};

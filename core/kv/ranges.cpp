@@ -60,19 +60,19 @@ void StateMachine::visit_now(const KeyRange& keys, Visit visit) const {
 // The same of those that were there. Each is there now, or it is gone; or there was none since.
 template <class Visit>
 void StateMachine::visit_at(const KeyRange& keys, Revision at, Visit visit) const {
-  ensure(history_.has_value() && at <= revision_, "what was is read from a history");
+  ensure(at <= revision_, "a revision that is read exists");
   auto place = values_.from(keys.from);
-  auto gone = history_->gone().lower_bound(keys.from);
+  auto gone = history_.gone().lower_bound(keys.from);
   for (;;) {
     const KeyMap::Cell* cell = place.cell();
     const bool is_there = cell != nullptr && keys.holds(cell->key);
-    const bool was_there = gone != history_->gone().end() && keys.holds(gone->first);
+    const bool was_there = gone != history_.gone().end() && keys.holds(gone->first);
     if (!is_there && !was_there) {
       break;
     }
     const bool is_gone = was_there && (!is_there || gone->first < cell->key);
     const std::string& key = is_gone ? gone->first : cell->key;
-    const Versioned* version = history_->find(key, is_gone ? nullptr : &cell->version, at);
+    const Versioned* version = history_.find(key, is_gone ? nullptr : &cell->version, at);
     if (version != nullptr && !visit(key, *version)) {
       break;
     }
@@ -84,20 +84,9 @@ void StateMachine::visit_at(const KeyRange& keys, Revision at, Visit visit) cons
   }
 }
 
-std::vector<KeyEvent> StateMachine::put_by_compacted(const KeyRange& keys) const {
-  const Revision at = history_->compacted();
-  std::vector<KeyEvent> events;
-  visit_at(keys, at, [&](const std::string& key, const Versioned& version) {
-    if (version.revision == at) {
-      events.push_back({.key = key, .at = at, .now = version, .before = {}});
-    }
-    return true;
-  });
-  return events;
-}
-
-KeyEvent StateMachine::event_of(const KeyChange& change, bool with_before) const {
-  const Versioned* now = history_->result_of(change, values_.find(change.key));
+KeyEvent StateMachine::event_of(std::size_t place, bool with_before) const {
+  const KeyChange& change = history_.changes()[place];
+  const Versioned* now = history_.result_of(place, values_.find(change.key));
   KeyEvent event{.key = change.key, .at = change.at, .now = {}, .before = {}};
   event.now = now != nullptr ? std::optional(*now) : std::nullopt;
   event.before = with_before ? change.before : std::nullopt;
@@ -118,18 +107,19 @@ std::uint64_t weight_of(const KeyEvent& event) {
 std::optional<KeyEvents> StateMachine::events_of_one(const std::string& key,
                                                      Revision from,
                                                      bool with_before) const {
-  const auto changes = history_->changes_of(key, values_.find(key), from);
+  const auto changes = history_.changes_of(key, values_.find(key), from);
   if (!changes) {
     return std::nullopt;
   }
   KeyEvents told{.events = {}, .next = std::max(from, revision_.next())};
   std::uint64_t bytes = 0;
-  for (const KeyChange* change : *changes) {
-    if (bytes >= events_bytes_max) {
-      told.next = change->at;
+  for (const std::size_t place : *changes) {
+    const Revision at = history_.changes()[place].at;
+    if (bytes >= events_bytes_max && at != told.events.back().at) {
+      told.next = at;
       break;
     }
-    told.events.push_back(event_of(*change, with_before));
+    told.events.push_back(event_of(place, with_before));
     bytes += weight_of(told.events.back());
   }
   return told;
@@ -142,24 +132,30 @@ KeyEvents StateMachine::events_of(const KeyRange& keys, Revision from, bool with
       return *std::move(told);
     }
   }
-  const std::deque<KeyChange>& changes = history_->changes();
-  const std::size_t begin = history_->place_of(from);
-  KeyEvents told{.events = {}, .next = std::max(from, revision_.next())};
+  const std::deque<KeyChange>& changes = history_.changes();
+  const std::size_t begin = history_.place_of(from);
+  KeyEvents result{.events = {}, .next = std::max(from, revision_.next())};
   std::uint64_t bytes = 0;
-  for (std::size_t i = begin; i < changes.size(); ++i) {
-    const KeyChange& change = changes[i];
-    const bool is_full = bytes >= events_bytes_max || i - begin >= looked_at_max;
-    if (is_full && change.at != changes[i - 1].at) {
-      told.next = change.at;
+  std::vector<std::size_t> matches;  // within one revision
+  for (std::size_t place = begin; place < changes.size();) {
+    const Revision at = changes[place].at;
+    if (bytes >= events_bytes_max || place - begin >= looked_at_max) {
+      result.next = at;
       break;
     }
-    if (!keys.holds(change.key)) {
-      continue;
+    matches.clear();
+    for (; place < changes.size() && changes[place].at == at; ++place) {
+      if (keys.holds(changes[place].key)) {
+        matches.push_back(place);
+      }
     }
-    told.events.push_back(event_of(change, with_before));
-    bytes += weight_of(told.events.back());
+    std::ranges::sort(matches, {}, [&](std::size_t match) { return changes[match].order; });
+    for (const std::size_t match : matches) {
+      result.events.push_back(event_of(match, with_before));
+      bytes += weight_of(result.events.back());
+    }
   }
-  return told;
+  return result;
 }
 
 }  // namespace graftd

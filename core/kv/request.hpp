@@ -70,9 +70,10 @@ struct WatchRequest {
   Revision from{};           // the first that is told; 0: the next one
   bool with_before = false;  // also what the keys were
   bool at_once = false;      // answered though there is nothing to tell yet
-  // Also from the compacted revision itself on: of that one is told what it put, not what it
-  // erased.
-  bool with_compacted = false;
+  // Continues a watch that this member has accepted. It is exempt from the overload limits, and may
+  // read history that is compacted but still in memory.
+  bool continues = false;
+  bool require_leader = false;  // refused with no_quorum if the member has lost its leader
 };
 
 // A sign of life of a lease's holder.
@@ -148,7 +149,8 @@ struct Found {
 
 struct Listed {
   Listing listing;
-  Revision revision;  // of the store that it shows
+  Revision revision;   // at which the keys were read
+  Revision current{};  // of the state that served the read, for the response header
 };
 
 struct Decided {
@@ -178,7 +180,7 @@ struct LeaseReport {
 
 struct LeasesReport {
   std::vector<LeaseReport> leases;
-  Revision revision{};  // of the store that has them; 0: it does not count
+  Revision revision{};  // of the store that has them
 };
 
 struct Missing {};
@@ -244,7 +246,7 @@ struct StatusReport {
   Index log_first;                  // the entries before it are compacted
   std::uint64_t log_bytes = 0;
   std::uint64_t keys = 0;
-  std::optional<Counting> counting;   // nothing: the store has no history yet
+  Revisions revisions{};
   std::uint64_t history_percent = 0;  // of the size at which it is forgotten, however young
   std::uint64_t waiting = 0;          // client requests without an answer yet
   std::uint64_t watches = 0;          // that wait for something to happen
@@ -271,15 +273,15 @@ enum class ErrorCode : std::uint8_t {
   busy,
   not_leader,
   no_quorum,
-  unavailable,     // a joining server could not be reached
-  read_only_disk,  // the leader's disk is full, and nobody could take over from it
-  compacted,       // what was at that revision is forgotten
-  not_yet,         // that revision is yet to come
-  key_missing,     // that was to be changed
-  key_repeated,    // written twice by one transaction
-  // Said before a replica is asked (net/access), so never between members.
-  unauthenticated,  // it is not known who asks
-  forbidden,        // it is, and they may not
+  unavailable,      // a joining server could not be reached
+  read_only_disk,   // the leader's disk is full, and nobody could take over from it
+  compacted,        // what was at that revision is forgotten
+  not_yet,          // that revision is yet to come
+  key_missing,      // that was to be changed
+  key_repeated,     // written twice by one transaction
+  forbidden,        // the caller lacks a permission
+  auth_changed,     // the request's AuthGuard is stale; net/access authorizes it again
+  unauthenticated,  // the caller is unknown; never sent between members
 };
 
 // Surely not applied, and never will be. Of a write with a session key: this attempt; whether an

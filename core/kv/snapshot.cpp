@@ -32,7 +32,7 @@ Record record_of(History::Page page) {
 }
 
 Record record_of(LeaseId id, Duration time) {
-  return {name_of(lease_letter, id.value), Leases::bytes_of(time)};
+  return {name_of(lease_letter, id.value), Leases::bytes_of({.time = time})};
 }
 
 std::vector<Record> records_of(const StateMachine& keys, const Sessions& sessions) {
@@ -59,14 +59,12 @@ RecordChanges take_record_changes(StateMachine& keys, Sessions& sessions) {
   for (Leases::Saved& lease : keys.leases().take_changes()) {
     changes.emplace(name_of(lease_letter, lease.id.value), std::move(lease.bytes));
   }
-  if (History* history = keys.history()) {
-    History::Unsaved unsaved = history->take_unsaved();
-    for (const std::uint64_t number : unsaved.compacted) {
-      changes.emplace(name_of(page_letter, number), std::nullopt);
-    }
-    for (History::Page& page : unsaved.pages) {
-      changes.emplace(name_of(page_letter, page.number), std::move(page.bytes));
-    }
+  History::Unsaved unsaved = keys.history().take_unsaved();
+  for (const std::uint64_t number : unsaved.compacted) {
+    changes.emplace(name_of(page_letter, number), std::nullopt);
+  }
+  for (History::Page& page : unsaved.pages) {
+    changes.emplace(name_of(page_letter, page.number), std::move(page.bytes));
   }
   return changes;
 }
@@ -85,16 +83,13 @@ Position read_position(ByteReader& in) {
   return position;
 }
 
-// The last thing of what it is written to.
 void write_snapshot_head(ByteWriter& out, const SnapshotHead& head) {
   write_position(out, head.position);
   out.number(head.configuration_index.value);
   write_configuration(out, head.configuration);
   out.fixed64(head.digest.value);
-  if (head.counting) {  // older versions know nothing of it, and never meet it
-    out.number(head.counting->revision.value);
-    out.number(head.counting->compacted.value);
-  }
+  out.number(head.revisions.revision.value);
+  out.number(head.revisions.compacted.value);
 }
 
 SnapshotHead read_snapshot_head(ByteReader& in) {
@@ -103,9 +98,7 @@ SnapshotHead read_snapshot_head(ByteReader& in) {
   head.configuration_index = {in.number()};
   head.configuration = read_configuration(in);
   head.digest = {in.fixed64()};
-  if (in.left() > 0) {
-    head.counting = {.revision = {in.number()}, .compacted = {in.number()}};
-  }
+  head.revisions = {.revision = {in.number()}, .compacted = {in.number()}};
   return head;
 }
 

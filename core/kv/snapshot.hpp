@@ -24,7 +24,7 @@ struct SnapshotHead {
   Index configuration_index;
   Configuration configuration;
   Digest digest;  // of keys and sessions: whoever reads or receives them all can tell that he did
-  std::optional<Counting> counting;  // nothing: the store has no history yet
+  Revisions revisions{};
   bool operator==(const SnapshotHead&) const = default;
 };
 

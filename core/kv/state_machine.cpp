@@ -2,32 +2,18 @@
 
 #include "core/ensure.hpp"
 #include "core/kv/command.hpp"
+#include "core/kv/roster_key.hpp"
 
 #include <utility>
 
 namespace graftd {
 
-namespace {
-
-// Most writes are to keys that are there, with values of about the same size: then the memory of
-// the old one does. Not if much of it would lie idle.
-void replace_value(std::string& value, std::string_view with) {
-  const std::size_t room = value.capacity();
-  if (room >= with.size() && room - with.size() <= with.size() / 8) {
-    value.assign(with);
-  } else {
-    value = std::string(with);
-  }
-}
-
-}  // namespace
-
-// In a store with a history only what changes something has a revision of its own.
+// Plain puts and deletes are applied straight from the payload, without a copy.
 StateMachine::Done StateMachine::apply(Index index, const Payload& payload) {
-  if (holds_history(payload)) {
-    return apply_with_history(index, payload);
+  if (needs_decoding(payload)) {
+    return apply_decoded(index, payload);
   }
-  const Revision at = history_ ? revision_.next() : Revision{index.value};
+  const Revision at = revision_.next();
   bool changed = false;
   const bool whole = read_writes(
       payload,
@@ -39,44 +25,51 @@ StateMachine::Done StateMachine::apply(Index index, const Payload& payload) {
   ensure(whole, "a committed entry can be read");
   if (changed) {
     save_later(at, payload);
-    end_revision();
+    history_.end_revision();
   }
-  return {.revision = revision_, .decision = {}};
+  return {.revision = revision_};
 }
 
-StateMachine::Done StateMachine::apply_with_history(Index index, std::string_view payload) {
+StateMachine::Done StateMachine::apply_decoded(Index index, std::string_view payload) {
   const std::optional<Command> command = decode_command(payload);
   ensure(command.has_value(), "a committed entry can be read");
-  if (!history_) {
-    revision_ = {index.prev().value};
-    history_.emplace(revision_);
+  if (const KeyTransaction* transaction = transaction_in(*command)) {
+    return decide(index, *transaction, guard_of(payload).value_or(AuthGuard{}));
   }
   if (const auto* compaction = std::get_if<CompactHistory>(&*command)) {
-    history_->compact(std::min(compaction->to, revision_));
-    return {.revision = revision_, .decision = {}};
+    return {.revision = revision_, .flaw = compact(*compaction)};
   }
-  Decision decision = decide(index, revision_.next(), *transaction_in(*command));
-  end_revision();
-  return {.revision = revision_, .decision = std::move(decision)};
+  if (const auto* bump = std::get_if<BumpRevision>(&*command)) {
+    revision_ = bumped_revision(revision_, *bump);
+    history_.restart_at(revision_);
+  } else {
+    leases_.apply(std::get<LeaseCheckpoint>(*command));
+  }
+  return {.revision = revision_};
 }
 
-void StateMachine::end_revision() {
-  if (history_) {
-    history_->end_revision();
+Flaw StateMachine::compact(const CompactHistory& compaction) {
+  const Revision to = compaction.to.value_or(revision_);
+  if (to > revision_) {
+    return Flaw::not_yet;
   }
+  if (compaction.to && history_.compacted() != Revision{} && to <= history_.compacted()) {
+    return Flaw::compacted;
+  }
+  history_.compact(to);
+  return Flaw::none;
 }
 
-std::optional<Counting> StateMachine::counting() const {
-  return history_ ? std::optional(Counting{revision_, history_->compacted()}) : std::nullopt;
+bool StateMachine::is_stale(const AuthGuard& guard) const {
+  const Versioned* roster = values_.find(roster_key);
+  return roster != nullptr && roster->revision > guard.auth_revision;
 }
 
 void StateMachine::save_later(Revision at, const Payload& payload) {
   revision_ = at;
-  unsaved_.commands.push_back(
-      {.revision = at, .payload = payload, .counted = history_.has_value()});
+  unsaved_.commands.push_back({.revision = at, .payload = payload});
 }
 
-// Its value alone, so that a store without a history has the digest that older versions know.
 Digest StateMachine::digest_of_key(std::string_view key, const Versioned& version) {
   constexpr std::uint64_t odd[] = {0x9e3779b97f4a7c15U, 0xd1342543de82ef95U, 0xbf58476d1ce4e5b9U};
   return graftd::digest_of(
@@ -86,35 +79,30 @@ Digest StateMachine::digest_of_key(std::string_view key, const Versioned& versio
                          version.counts.version * odd[1] + version.counts.lease.value * odd[2]}));
 }
 
-Digest StateMachine::digest_of(const std::optional<Counting>& counting) {
-  return counting ? graftd::digest_of("revision", {counting->revision.value}) : Digest{};
+// A new store has the digest 0, like a default SnapshotHead.
+Digest StateMachine::digest_of(const Revisions& revisions) {
+  return revisions.revision == Revision{1}
+             ? Digest{}
+             : graftd::digest_of("revision", {revisions.revision.value});
 }
 
 // The value that is overwritten moves into the history.
 void StateMachine::put(Revision at, std::string_view key, std::string_view value, LeaseId lease) {
   const auto [version, added] = values_.find_or_add(key);
   keep_for_views(key, added ? nullptr : &version);
+  KeyChange change{.key = std::string(key), .at = at};
+  Counts counts{.created = at, .version = 1, .lease = lease};
   if (!added) {
     digest_ -= digest_of_key(key, version).value;
+    counts.created = version.counts.created;
+    counts.version = version.counts.version + 1;
+    leases_.untie(version.counts.lease, key);
+    change.before = std::move(version);
   }
-  if (history_) {
-    KeyChange change{.key = std::string(key), .at = at};
-    Counts counts{.created = at, .version = 1};
-    if (!added) {
-      counts = {.created = created_of(version), .version = number_of(version) + 1};
-      leases_.untie(version.counts.lease, key);
-      change.before = std::exchange(version, {});
-    }
-    if (!change.before || change.before->revision != at) {  // else it goes on changing
-      history_->add(std::move(change));
-    }
-    counts.lease = lease;
-    leases_.tie(lease, key);
-    version.counts = counts;
-    unsaved_.counts.push_back(counts);
-  }
-  replace_value(version.value, value);
-  version.revision = at;
+  history_.add(std::move(change));
+  leases_.tie(lease, key);
+  unsaved_.counts.push_back(counts);
+  version = {.value = std::string(value), .revision = at, .counts = counts};
   digest_ += digest_of_key(key, version).value;
 }
 
@@ -126,13 +114,11 @@ bool StateMachine::erase(Revision at, std::string_view key) {
   keep_for_views(key, found);
   digest_ -= digest_of_key(key, *found).value;
   std::optional<Versioned> before = values_.take(key);
-  if (history_) {
-    leases_.untie(before->counts.lease, key);
-    KeyChange change{.key = std::string(key), .at = at};
-    change.before = std::move(before);
-    change.erased = true;
-    history_->add(std::move(change));
-  }
+  leases_.untie(before->counts.lease, key);
+  KeyChange change{.key = std::string(key), .at = at};
+  change.before = std::move(before);
+  change.erased = true;
+  history_.add(std::move(change));
   return true;
 }
 
@@ -174,8 +160,8 @@ void StateMachine::update_value(std::string_view key, Revision revision, std::st
   set(key, {std::string(value), revision, known != nullptr ? known->counts : Counts{}});
 }
 
-bool StateMachine::continue_history(const Counting& counting, History history, Leases leases) {
-  revision_ = counting.revision;
+bool StateMachine::continue_history(const Revisions& revisions, History history, Leases leases) {
+  revision_ = revisions.revision;
   leases_ = std::move(leases);
   for (auto place = values_.first(); place.cell() != nullptr; place.advance()) {
     const LeaseId lease = place.cell()->version.counts.lease;
@@ -185,7 +171,7 @@ bool StateMachine::continue_history(const Counting& counting, History history, L
     leases_.tie(lease, place.cell()->key);
   }
   history_ = std::move(history);
-  return history_->complete(counting.compacted, counting.revision);
+  return history_.complete(revisions.compacted, revisions.revision);
 }
 
 Changes StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_max) {
@@ -195,7 +181,7 @@ Changes StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_max) {
 }
 
 bool StateMachine::discard_some(std::uint64_t keys) {
-  if (history_ && !history_->discard_some(keys)) {
+  if (!history_.discard_some(keys)) {
     return false;
   }
   for (; keys > 0 && values_.size() > 0; --keys) {

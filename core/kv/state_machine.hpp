@@ -65,8 +65,11 @@ class StateView {
 class StateMachine {
  public:
   struct Done {
-    Revision revision;                 // of the last write that changed something
-    std::optional<Decision> decision;  // of a transaction
+    Revision revision;                   // of the store afterwards
+    std::optional<Decision> decision{};  // of a transaction
+    Flaw flaw = Flaw::none;              // why a transaction or a compaction had no effect
+    LeaseId granted{};                   // the lease that was granted, if any
+    LeaseId ended{};                     // the lease that was revoked or has expired, if any
   };
 
   // What an entry's payload says. Whether a write in a session is carried out at all, Sessions has
@@ -75,8 +78,10 @@ class StateMachine {
 
   const Versioned* find(std::string_view key) const { return values_.find(key); }
 
-  // Nothing: it has no history yet, and a revision is the index of an entry.
-  std::optional<Counting> counting() const;
+  Revisions revisions() const { return {revision_, history_.compacted()}; }
+
+  // Returns true if the users and roles have changed since the guard was made.
+  bool is_stale(const AuthGuard& guard) const;
 
   // What was carried out since the last call, for the state on the disk, and the counts of all
   // puts.
@@ -94,15 +99,10 @@ class StateMachine {
 
   // Of a revision that is neither compacted nor yet to come.
   Listing read(const ReadKeys& it) const;
-  // A transaction would read what is forgotten, as things are now.
-  bool reads_forgotten(const KeyTransaction& transaction) const;
-
-  // What happened to the keys in a range from a revision on that is not compacted: of each revision
-  // all, and no more of them than is good for one answer.
+  // Returns the events in a range from revision `from` on, ordered by revision and then by the
+  // order of the operations. Stops after about 1 MiB, but never within a revision. Requires from >=
+  // history().retained() and from > 0.
   KeyEvents events_of(const KeyRange& keys, Revision from, bool with_before) const;
-  // What the compacted revision itself put into a range, in the order of the keys.
-  std::vector<KeyEvent> put_by_compacted(const KeyRange& keys) const;
-
   // What a transaction was told when it was carried out, though it was not remembered what it read
   // and erased: that is read as it was then. Nothing: it is compacted, or lay between its writes.
   std::optional<Decision> decide_again(const KeyTransaction& transaction,
@@ -112,9 +112,11 @@ class StateMachine {
 
   // Of the state alone, however it came about: the sum over all keys, so that a write costs what it
   // changes. Of the history it tells how far that goes.
-  Digest digest() const { return {digest_ + leases_.digest().value + digest_of(counting()).value}; }
+  Digest digest() const {
+    return {digest_ + leases_.digest().value + digest_of(revisions()).value};
+  }
 
-  static Digest digest_of(const std::optional<Counting>& counting);
+  static Digest digest_of(const Revisions& revisions);
 
   // What a key adds to it.
   static Digest digest_of_key(std::string_view key, const Versioned& version);
@@ -128,15 +130,15 @@ class StateMachine {
   // The value of such a key, or one that has no counts.
   void update_value(std::string_view key, Revision revision, std::string_view value);
   // Its history, of which all pages are loaded, and its leases. False: some pages are missing.
-  bool continue_history(const Counting& counting, History history, Leases leases);
+  bool continue_history(const Revisions& revisions, History history, Leases leases);
 
   Leases& leases() { return leases_; }
 
   const Leases& leases() const { return leases_; }
 
-  History* history() { return history_ ? &*history_ : nullptr; }
+  History& history() { return history_; }
 
-  const History* history() const { return history_ ? &*history_ : nullptr; }
+  const History& history() const { return history_; }
 
   // The state as it is now, for `reader`; one view a reader. It is read while writes go on.
   void open_view(const NodeId& reader) { views_.insert_or_assign(reader, StateView{}); }
@@ -154,8 +156,8 @@ class StateMachine {
   bool discard_some(std::uint64_t keys);
 
  private:
-  KeyEvent event_of(const KeyChange& change, bool with_before) const;
-  // Nothing: there are too many.
+  KeyEvent event_of(std::size_t place, bool with_before) const;
+  // Returns nullopt if the key has too many changes to follow one by one.
   std::optional<KeyEvents> events_of_one(const std::string& key,
                                          Revision from,
                                          bool with_before) const;
@@ -164,7 +166,8 @@ class StateMachine {
   void set(std::string_view key, Versioned versioned);
   void keep_for_views(std::string_view key, const Versioned* old);
   bool holds(const Comparison& comparison) const;
-  Done apply_with_history(Index index, std::string_view payload);
+  Done apply_decoded(Index index, std::string_view payload);
+  Flaw compact(const CompactHistory& compaction);
 
   // Which way a transaction goes, and those inside it, each behind the one around it; and what is
   // done on that way.
@@ -179,7 +182,9 @@ class StateMachine {
     Index index;
     Revision at;
     std::vector<bool>::const_iterator held;
+    LeaseId new_lease_id;
     LeaseId granted{};
+    LeaseId ended{};
     std::uint64_t bytes_listed = 0;
   };
 
@@ -191,24 +196,24 @@ class StateMachine {
   void visit_at(const KeyRange& keys, Revision at, Visit visit) const;
   std::uint64_t count(const ReadKeys& it) const;
   void find_course(const KeyTransaction& transaction, Course& course) const;
-  Flaw flaw_in(const std::vector<const Operation*>& operations) const;
-  Flaw flaw_in(LeaseId tied_to, const GrantLease* granted) const;
-  Decision decide(Index index, Revision at, const KeyTransaction& transaction);
+  Flaw flaw_in(const std::vector<const Operation*>& operations, const AuthGuard& guard) const;
+  Flaw flaw_in(LeaseId tied_to, const GrantLease* granted, const AuthGuard& guard) const;
+  Flaw flaw_in(const EndLease& end, const AuthGuard& guard) const;
+  Done decide(Index index, const KeyTransaction& transaction, const AuthGuard& guard);
   Decision carry_out(const KeyTransaction& transaction, Doing& doing);
   OperationResult carry_out(const Operation& operation, Doing& doing);
   void change(const ChangeKey& it, const Doing& doing);
   void put_decided(std::string_view key, std::string value, LeaseId lease, Revision at);
-  LeaseId free_lease(Index index) const;
+  LeaseId free_lease(LeaseId wanted) const;
   std::uint64_t end_lease(Revision at, LeaseId id);
   std::uint64_t count(const EraseKeys& erase) const;
   std::uint64_t erase_all(Revision at, const EraseKeys& it);
   void save_later(Revision at, const Payload& payload);
-  void end_revision();
 
   KeyMap values_;
   std::uint64_t digest_ = 0;
-  Revision revision_;
-  std::optional<History> history_;
+  Revision revision_{1};
+  History history_;
   Leases leases_;
   Unsaved unsaved_;
   std::map<NodeId, StateView> views_;

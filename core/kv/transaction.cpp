@@ -1,5 +1,6 @@
 #include "core/kv/transaction.hpp"
 
+#include "core/kv/leases.hpp"
 #include "core/overloaded.hpp"
 
 namespace graftd {
@@ -17,7 +18,6 @@ enum class OperationKind : std::uint8_t {
   inner = 8,
 };
 
-void write_transaction_body(ByteWriter& out, const KeyTransaction& transaction);
 KeyTransaction read_transaction_body(ByteReader& in, int deep);
 
 template <class Choice>
@@ -73,6 +73,7 @@ void write_operation(ByteWriter& out, const Operation& operation) {
                  [&](const EndLease& it) {
                    put_kind(OperationKind::end);
                    out.number(it.id.value);
+                   out.number(it.as_of.value);
                  },
                  [&](const EraseKeys& it) {
                    put_kind(OperationKind::erase);
@@ -127,14 +128,14 @@ Operation read_operation(ByteReader& in, int deep) {
     }
     case OperationKind::grant: {
       GrantLease grant{.id = {in.number()}};
-      grant.time = Duration(in.signed_number());
+      grant.time = read_lease_time(in);
       if (grant.time <= Duration::zero()) {
         in.fail();
       }
       return grant;
     }
     case OperationKind::end:
-      return EndLease{{in.number()}};
+      return EndLease{.id = {in.number()}, .as_of = {in.number()}};
     case OperationKind::erase: {
       EraseKeys erase{.keys = read_range(in)};
       erase.keys_max = in.number();
@@ -167,15 +168,6 @@ std::vector<Operation> read_operations(ByteReader& in, int deep) {
     operation = read_operation(in, deep);
   }
   return operations;
-}
-
-void write_transaction_body(ByteWriter& out, const KeyTransaction& transaction) {
-  out.number(transaction.comparisons.size());
-  for (const Comparison& comparison : transaction.comparisons) {
-    write_comparison(out, comparison);
-  }
-  write_operations(out, transaction.then);
-  write_operations(out, transaction.otherwise);
 }
 
 KeyTransaction read_transaction_body(ByteReader& in, int deep) {
@@ -223,8 +215,6 @@ Decision read_results(ByteReader& in, int deep) {
       result = granted;
     } else if (kind == 4 && deep < transactions_deep_max) {
       result = InnerDecision{{read_results(in, deep + 1)}};
-    } else if (kind == 5) {
-      result = PastForgotten{};
     } else if (kind != 0) {
       in.fail();
     }
@@ -330,11 +320,25 @@ KeyRange read_range(ByteReader& in) {
   return range;
 }
 
-void write_transaction(ByteWriter& out, const KeyTransaction& transaction) {
-  write_transaction_body(out, transaction);
+void write_transaction_body(ByteWriter& out, const KeyTransaction& transaction) {
+  out.number(transaction.comparisons.size());
+  for (const Comparison& comparison : transaction.comparisons) {
+    write_comparison(out, comparison);
+  }
+  write_operations(out, transaction.then);
+  write_operations(out, transaction.otherwise);
 }
 
-KeyTransaction read_transaction(ByteReader& in) { return read_transaction_body(in, 0); }
+void write_transaction(ByteWriter& out, const KeyTransaction& transaction) {
+  write_transaction_body(out, transaction);
+  out.number(transaction.new_lease_id.value);
+}
+
+KeyTransaction read_transaction(ByteReader& in) {
+  KeyTransaction transaction = read_transaction_body(in, 0);
+  transaction.new_lease_id = {in.number()};
+  return transaction;
+}
 
 std::uint8_t flags_of(const FirstDecision& first) {
   return static_cast<std::uint8_t>((first.held ? 1U : 0U) | (first.changed ? 2U : 0U) |
@@ -345,7 +349,7 @@ bool take_flags(std::uint8_t flags, FirstDecision& first) {
   first.held = (flags & 1U) != 0;
   first.changed = (flags & 2U) != 0;
   first.flaw = static_cast<Flaw>(flags >> 2U);
-  return first.flaw <= Flaw::not_yet;
+  return first.flaw <= Flaw::forbidden;
 }
 
 }  // namespace graftd

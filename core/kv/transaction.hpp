@@ -89,6 +89,9 @@ constexpr LeaseId lease_granted_here{~std::uint64_t{0}};
 // With all its keys.
 struct EndLease {
   LeaseId id;
+  // For an expiry, the leader's applied index when it decided; 0 for a revocation. A lease with the
+  // same ID that was granted after that index is another lease and is left alone.
+  Index as_of{};
   bool operator==(const EndLease&) const = default;
 };
 
@@ -112,6 +115,10 @@ struct KeyTransaction {
   std::vector<Comparison> comparisons;
   std::vector<Operation> then;
   std::vector<Operation> otherwise;
+  // The ID for a GrantLease that names none, unless it is in use. The member that takes the request
+  // draws it at random; with 0, the entry's index is used. It is not part of the request's identity
+  // in a session, and is ignored in a nested transaction.
+  LeaseId new_lease_id{};
   bool operator==(const KeyTransaction&) const = default;
 };
 
@@ -144,12 +151,6 @@ struct LeaseGranted {
   bool operator==(const LeaseGranted&) const = default;
 };
 
-// What was to be read of the past is not known here any more. How far that goes back, two servers
-// may have in different ways for a while: so nothing else may depend on it.
-struct PastForgotten {
-  bool operator==(const PastForgotten&) const = default;
-};
-
 struct Decision;
 
 struct InnerDecision {
@@ -159,7 +160,7 @@ struct InnerDecision {
 
 // Of a put there is nothing to tell; the end of a lease erases its keys.
 using OperationResult =
-    std::variant<std::monostate, KeysErased, Listing, LeaseGranted, InnerDecision, PastForgotten>;
+    std::variant<std::monostate, KeysErased, Listing, LeaseGranted, InnerDecision>;
 
 // Why nothing was done.
 enum class Flaw : std::uint8_t {
@@ -168,7 +169,9 @@ enum class Flaw : std::uint8_t {
   lease_taken,    // there is one of that name already
   too_many_keys,  // more than erased_max
   key_missing,    // that was to be changed
-  not_yet,        // what was to be read is yet to come
+  not_yet,        // a revision is in the future
+  compacted,      // a revision has been compacted
+  forbidden,      // a lease has keys that the caller may not write
 };
 
 // What came of a transaction: a result for each operation that was carried out.
@@ -223,6 +226,8 @@ void write_read(ByteWriter& out, const ReadKeys& read);
 ReadKeys read_read(ByteReader& in);
 void write_range(ByteWriter& out, const KeyRange& range);
 KeyRange read_range(ByteReader& in);
+// Omits new_lease_id.
+void write_transaction_body(ByteWriter& out, const KeyTransaction& transaction);
 void write_transaction(ByteWriter& out, const KeyTransaction& transaction);
 KeyTransaction read_transaction(ByteReader& in);
 

@@ -32,6 +32,7 @@ struct ClientRequest {
   Request request;
   Instant deadline;
   std::string trace;  // the client's own id of the operation, or empty
+  std::optional<AuthGuard> guard{};
 };
 
 // A Write is on the disk: its last entry, if it had any, and its term, if it had one. Entries are
@@ -73,7 +74,7 @@ struct Introduction {
   DirectoryId directory;
   std::vector<Incarnation> starts;       // of its directory, the newest first: this one
   std::optional<Incarnation> remembers;  // the last start of this server that it knows of
-  std::uint8_t speaks = wire_version;    // version 3 tells no starts
+  std::uint8_t speaks = wire_version;    // the newest version that it supports
 };
 
 // All inputs that were there have been taken: what they ask of the peers can leave together.
@@ -159,7 +160,17 @@ struct Answer {
   Term term;
   Index applied;
   std::optional<NodeId> leader;
-  Revision revision{};  // of the store as this server has it
+  // Of this member's state. A forwarded request is answered after the member has applied the state
+  // that produced the outcome, unless it has lost the leader or is receiving a snapshot.
+  Revisions revisions{};
+  Digest cluster{};  // the hash of the cluster ID
+};
+
+// Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.
+enum class LeaderContact : std::uint8_t {
+  present,
+  absent,  // as during an ordinary election
+  lost,    // absent for three election timeouts
 };
 
 // What to do about the inputs of one batch. The order that keeps Raft safe:

@@ -43,10 +43,13 @@ bool Raft::is_voter_here(const Configuration& configuration) const {
 }
 
 // A learner never asks for votes, so the time counts, too.
+bool Raft::has_leader(Instant now) const {
+  return leads() || (!std::holds_alternative<PreCandidate>(role_) && leader_heard_ &&
+                     now - *leader_heard_ <= 2 * options_.election_timeout);
+}
+
 std::optional<NodeId> Raft::leader_in_sight(Instant now) const {
-  const bool is_heard = leads() || (!std::holds_alternative<PreCandidate>(role_) && leader_heard_ &&
-                                    now - *leader_heard_ <= 2 * patience());
-  return is_heard ? leader_ : std::nullopt;
+  return has_leader(now) ? leader_ : std::nullopt;
 }
 
 // §9.6: nothing is promised by either side, so nothing is written.
@@ -64,27 +67,30 @@ void Raft::start_pre_vote(Turn& turn, std::string_view why) {
 // Split votes are tried again soon, at a time that differs between servers (§3.4).
 void Raft::set_campaign_timer(Instant now) {
   timer_set_ = now;
-  election_due_ = now + random_.between(std::max(options_.heartbeat_interval, 2 * vote_takes_),
-                                        std::max(4 * options_.heartbeat_interval, 4 * vote_takes_));
+  election_due_ =
+      now + random_.between(options_.heartbeat_interval, 4 * options_.heartbeat_interval);
 }
 
-// Where a vote takes long to write, others get the time to write theirs.
-Duration Raft::patience() const { return std::max(options_.election_timeout, 4 * vote_takes_); }
-
-// The others begin to write only now: a candidate waits for them from here on, and who has granted
-// a vote waits for the leader. With a quick disk there is nothing to make up for.
+// A vote request or a vote leaves only now, so the wait for the response starts now. With a fast
+// disk the difference does not matter.
 void Raft::note_vote_written(Turn& turn) {
   const Duration took = turn.now.mono - *std::exchange(vote_since_, std::nullopt);
-  // One that hung, or waited for space, makes no habit; what takes longer is no disk to lead with.
-  vote_takes_ = std::min({took, std::exchange(vote_took_, took), options_.disk_stall_max});
-  if (2 * vote_takes_ <= options_.heartbeat_interval) {
-    return;
-  }
-  if (std::holds_alternative<Candidate>(role_)) {
-    set_campaign_timer(turn.now.mono);
-  } else if (!leads() && !leader_heard_) {
+  vote_notice_due_.reset();
+  if (2 * took > options_.heartbeat_interval && !leads() && !leader_heard_) {
     reset_election_timer(turn.now.mono);
   }
+}
+
+// Keeps the candidate waiting while our vote is being written. If the disk seems to hang, the
+// candidate must be free to try again with other voters.
+void Raft::report_pending_vote(Turn& turn) {
+  const Duration waited = turn.now.mono - *vote_since_;
+  if (leader_ || disk_space_ == DiskSpace::none || waited > 4 * options_.disk_stall_max) {
+    vote_notice_due_.reset();
+    return;
+  }
+  vote_notice_due_ = turn.now.mono + options_.heartbeat_interval;
+  send(turn, *hard_state_.vote, WriteInProgress{.waited = waited}, false);
 }
 
 // §3.4. Our own vote counts once it is on the disk: persisted() adds it.
@@ -93,6 +99,7 @@ void Raft::start_election(Turn& turn, bool transfer, std::string_view why) {
       role_name() == RoleName::pre_candidate ? "pre-candidate" : "follower";
   const Term before = term();
   hard_state_ = {before.next(), self_};
+  vote_notice_due_.reset();
   leader_.reset();
   leader_heard_.reset();
   role_ = Candidate{};
@@ -169,8 +176,8 @@ void Raft::become_leader(Turn& turn) {
   Leader leader;
   leader.first = log_.last_index().next();
   leader.since = turn.now.mono;
-  // The first answers take what the votes took, and an entry has to be written besides.
-  leader.patience = std::min(std::max(patience(), 4 * (turn.now.mono - timer_set_)),
+  // On a slow network, the first replies take as long as the votes took.
+  leader.patience = std::min(std::max(options_.election_timeout, 4 * (turn.now.mono - timer_set_)),
                              std::max(options_.election_timeout, options_.disk_stall_max));
   leader.quorum_check_due = turn.now.mono + leader.patience;
   leader.successor_due = turn.now.mono + options_.election_timeout;
@@ -193,7 +200,9 @@ void Raft::become_leader(Turn& turn) {
   send_heartbeats(turn);
 }
 
-std::string_view Raft::vote_refusal(const Message& message, const VoteRequest& request) const {
+std::string_view Raft::vote_refusal(const Message& message,
+                                    const VoteRequest& request,
+                                    Instant now) const {
   if (message.term < term()) {
     return "stale-term";
   }
@@ -202,6 +211,9 @@ std::string_view Raft::vote_refusal(const Message& message, const VoteRequest& r
   }
   if (request.pre && disk_space_ == DiskSpace::none) {
     return "disk-full";
+  }
+  if (request.pre && vote_since_ && 2 * (now - *vote_since_) > options_.heartbeat_interval) {
+    return "disk-busy";  // terms must not advance faster than they can be persisted
   }
   if (has_forgotten()) {
     return "forgot";
@@ -218,12 +230,13 @@ std::string_view Raft::vote_refusal(const Message& message, const VoteRequest& r
 }
 
 void Raft::on_vote_request(Turn& turn, const Message& message, const VoteRequest& request) {
-  const std::string_view refusal = vote_refusal(message, request);
+  const std::string_view refusal = vote_refusal(message, request, turn.now.mono);
   const bool granted = refusal.empty();
   if (granted && !request.pre) {
     if (!hard_state_.vote) {
       hard_state_.vote = message.from;
       save_hard_state(turn);
+      vote_notice_due_ = turn.now.mono + options_.heartbeat_interval / 2;
     }
     reset_election_timer(turn.now.mono);
   }
@@ -258,8 +271,7 @@ void Raft::refuse_while_leader_lives(Turn& turn,
 // (catalogue V6).
 void Raft::on_vote_reply(Turn& turn, const Message& message, const VoteReply& reply) {
   const Position last = log_.last_position();
-  const bool is_told = reply.last_index.value > 0 || reply.last_term.value > 0;
-  if (is_told && (reply.last_index != last.index || reply.last_term != last.term)) {
+  if (reply.last_index != last.index || reply.last_term != last.term) {
     return;  // to a question that we did not ask
   }
   const bool granted = reply.granted && !is_forgetful(message.from);

@@ -38,6 +38,12 @@ void describe(const InSession& it, event::EntrySummary& summary) {
 
 void describe(const CompactHistory&, event::EntrySummary& summary) { summary.op = "compact"; }
 
+void describe(const LeaseCheckpoint&, event::EntrySummary& summary) {
+  summary.op = "lease-checkpoint";
+}
+
+void describe(const BumpRevision&, event::EntrySummary& summary) { summary.op = "bump-revision"; }
+
 }  // namespace
 
 event::EntrySummary summary_of(const Entry& entry) {

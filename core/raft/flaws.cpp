@@ -32,7 +32,11 @@ std::string_view Raft::flaw_of(const Message& message) const {
     return "it acknowledges entries that there are not";
   }
   // A read would take it for its own.
-  if (reply != nullptr && leads() && reply->round > leader_role().round) {
+  const auto* notice = std::get_if<WriteInProgress>(&message.body);
+  const std::uint64_t round = reply != nullptr    ? reply->round
+                              : notice != nullptr ? notice->round
+                                                  : 0;
+  if (leads() && round > leader_role().round) {
     return "it answers a question that was not asked";
   }
   return "";

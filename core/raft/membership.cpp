@@ -13,6 +13,13 @@ bool is_heard(const Progress* peer, Instant now, Duration within) {
   return peer != nullptr && peer->heard && now - *peer->heard < within;
 }
 
+bool is_responsive(const Progress* peer, Instant now, const Options& options) {
+  constexpr Duration long_ago = std::chrono::milliseconds(500);
+  const Duration within =
+      std::min(options.election_timeout, std::max(long_ago, 3 * options.heartbeat_interval));
+  return is_heard(peer, now, within) && !peer->link_broken;
+}
+
 }  // namespace
 
 // One change at a time (§4.1), and none before the leader has committed in its own term: without
@@ -222,16 +229,30 @@ void Raft::look_for_dead(Turn& turn) {
   }
 }
 
-// §6.2: a leader that is cut off must not go on believing in itself. One whose own disk hangs would
-// hear a quorum for ever, so it has to notice that by itself (catalogue V21). Where nobody else
-// could lead, a disk that is known to be full leaves at least the reads.
+// Returns true if the other voters could form a quorum whose disks are at least twice as fast as
+// our current write.
+bool Raft::others_write_faster(Instant now) const {
+  std::size_t voters = 0;
+  std::size_t faster = 0;
+  for_each_voter([&](const Progress* peer) {
+    ++voters;
+    faster += is_heard(peer, now, leader_role().patience) &&
+                      peer->recent_slowest_write(now) < (now - *write_since_) / 2
+                  ? 1U
+                  : 0U;
+  });
+  return faster >= majority_of(voters);
+}
+
+// §6.2: a leader that has lost its quorum steps down. A leader whose own disk hangs would keep its
+// quorum for ever, so it has to notice that by itself (catalogue V21). It stays if no faster quorum
+// exists, because an election would then only interrupt the service.
 void Raft::check_quorum(Turn& turn) {
   Leader& leader = leader_role();
-  if (leader.write_since && turn.now.mono - *leader.write_since > options_.disk_stall_max) {
-    if (disk_space_ != DiskSpace::none || configuration().voters().size() > 1) {
-      become_follower(turn, "disk-stalled");
-      return;
-    }
+  if (write_since_ && turn.now.mono - *write_since_ > options_.disk_stall_max &&
+      others_write_faster(turn.now.mono)) {
+    become_follower(turn, "disk-stalled");
+    return;
   }
   if (turn.now.mono < leader.quorum_check_due) {
     return;
@@ -350,10 +371,17 @@ bool Raft::heard_lately(const NodeId& peer, Instant now) const {
 }
 
 bool Raft::answers(const NodeId& peer, Instant now) const {
-  constexpr Duration long_ago = std::chrono::milliseconds(500);
-  const Progress* progress = progress_of(peer);
-  return heard_lately(peer, now) && !progress->link_broken &&
-         now - *progress->heard < std::max(long_ago, 3 * options_.heartbeat_interval);
+  return is_responsive(progress_of(peer), now, options_);
+}
+
+bool Raft::has_quorum_contact(Instant now) const {
+  std::size_t voters = 0;
+  std::size_t responsive = 0;
+  for_each_voter([&](const Progress* peer) {
+    ++voters;
+    responsive += peer == nullptr || is_responsive(peer, now, options_) ? 1U : 0U;
+  });
+  return responsive >= majority_of(voters);
 }
 
 }  // namespace graftd

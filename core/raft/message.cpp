@@ -23,6 +23,7 @@ std::string_view kind_of(const MessageBody& body) {
           [](const VoteReply& it) -> std::string_view {
             return it.pre ? "PreVoteReply" : "RequestVoteReply";
           },
+          [](const WriteInProgress&) -> std::string_view { return "WriteInProgress"; },
           [](const TimeoutNow&) -> std::string_view { return "TimeoutNow"; },
           [](const ForwardRequest&) -> std::string_view { return "Forward"; },
           [](const ForwardReply&) -> std::string_view { return "ForwardReply"; },
@@ -42,7 +43,7 @@ enum class Kind : std::uint8_t {
   forward_reply = 7,
   install_request = 8,
   install_reply = 9,
-  install_request_with_counts = 10,
+  write_in_progress = 10,
 };
 
 void write_body(ByteWriter& out, const AppendRequest& it) {
@@ -83,6 +84,7 @@ void write_body(ByteWriter& out, const AppendReply& it) {
   out.number(it.hint_index.value);
   out.number(it.hint_term.value);
   out.number(it.round);
+  out.number(it.forgot.value);
 }
 
 AppendReply read_append_reply(ByteReader& in) {
@@ -92,18 +94,11 @@ AppendReply read_append_reply(ByteReader& in) {
   it.hint_index = {in.number()};
   it.hint_term = {in.number()};
   it.round = in.number();
+  it.forgot = {in.number()};
   return it;
 }
 
-// Only a store with a history has counts, and all its members read them.
-bool has_counts(const InstallRequest& it) {
-  return (it.head && it.head->counting) || std::ranges::any_of(it.cells, [](const Cell& cell) {
-           return cell.versioned.counts.version > 0;
-         });
-}
-
 void write_body(ByteWriter& out, const InstallRequest& it) {
-  const bool with_counts = has_counts(it);
   out.number(it.transfer);
   out.number(it.part);
   write_position(out, it.position);
@@ -114,13 +109,7 @@ void write_body(ByteWriter& out, const InstallRequest& it) {
   }
   out.number(it.cells.size());
   for (const Cell& cell : it.cells) {
-    if (with_counts) {
-      write_cell(out, cell);
-      continue;
-    }
-    out.text(cell.key);
-    out.text(cell.versioned.value);
-    out.number(cell.versioned.revision.value);
+    write_cell(out, cell);
   }
   out.boolean(it.head.has_value());
   if (it.head) {
@@ -128,7 +117,7 @@ void write_body(ByteWriter& out, const InstallRequest& it) {
   }
 }
 
-InstallRequest read_install_request(ByteReader& in, bool with_counts) {
+InstallRequest read_install_request(ByteReader& in) {
   InstallRequest it;
   it.transfer = in.number();
   it.part = in.number();
@@ -140,19 +129,10 @@ InstallRequest read_install_request(ByteReader& in, bool with_counts) {
   }
   it.cells.resize(in.count(3));
   for (Cell& cell : it.cells) {
-    if (with_counts) {
-      cell = read_cell(in);
-      continue;
-    }
-    cell.key = in.text();
-    cell.versioned.value = in.text();
-    cell.versioned.revision = {in.number()};
+    cell = read_cell(in);
   }
   if (in.boolean()) {
     it.head = read_snapshot_head(in);
-    if (it.head->counting.has_value() != with_counts) {
-      in.fail();
-    }
   }
   return it;
 }
@@ -190,26 +170,42 @@ VoteRequest read_vote_request(ByteReader& in) {
 void write_body(ByteWriter& out, const VoteReply& it) {
   out.boolean(it.pre);
   out.boolean(it.granted);
+  out.number(it.last_index.value);
+  out.number(it.last_term.value);
 }
 
 VoteReply read_vote_reply(ByteReader& in) {
   VoteReply it;
   it.pre = in.boolean();
   it.granted = in.boolean();
+  it.last_index = {in.number()};
+  it.last_term = {in.number()};
   return it;
 }
 
 void write_body(ByteWriter&, const TimeoutNow&) {}
 
+void write_body(ByteWriter& out, const WriteInProgress& it) {
+  out.signed_number(it.waited.count());
+  out.number(it.round);
+}
+
 void write_body(ByteWriter& out, const ForwardRequest& it) {
   out.signed_number(it.timeout.count());
   write_request(out, it.request);
+  out.boolean(it.guard.has_value());
+  if (it.guard) {
+    write_guard(out, *it.guard);
+  }
 }
 
 ForwardRequest read_forward_request(ByteReader& in) {
   ForwardRequest it;
   it.timeout = Duration(in.signed_number());
   it.request = read_request(in);
+  if (in.boolean()) {
+    it.guard = read_guard(in);
+  }
   return it;
 }
 
@@ -217,6 +213,7 @@ void write_body(ByteWriter& out, const ForwardReply& it) {
   out.number(it.request.incarnation.value);
   out.number(it.request.number);
   write_outcome(out, it.outcome);
+  write_position(out, it.applied);
 }
 
 ForwardReply read_forward_reply(ByteReader& in) {
@@ -224,6 +221,7 @@ ForwardReply read_forward_reply(ByteReader& in) {
   it.request.incarnation = {in.number()};
   it.request.number = in.number();
   it.outcome = read_outcome(in);
+  it.applied = read_position(in);
   return it;
 }
 
@@ -231,10 +229,8 @@ Kind tag_of(const MessageBody& body) {
   return std::visit(overloaded{
                         [](const AppendRequest&) { return Kind::append_request; },
                         [](const AppendReply&) { return Kind::append_reply; },
-                        [](const InstallRequest& it) {
-                          return has_counts(it) ? Kind::install_request_with_counts
-                                                : Kind::install_request;
-                        },
+                        [](const InstallRequest&) { return Kind::install_request; },
+                        [](const WriteInProgress&) { return Kind::write_in_progress; },
                         [](const InstallReply&) { return Kind::install_reply; },
                         [](const VoteRequest&) { return Kind::vote_request; },
                         [](const VoteReply&) { return Kind::vote_reply; },
@@ -252,9 +248,9 @@ MessageBody read_body(ByteReader& in, Kind kind) {
     case Kind::append_reply:
       return read_append_reply(in);
     case Kind::install_request:
-      return read_install_request(in, false);
-    case Kind::install_request_with_counts:
-      return read_install_request(in, true);
+      return read_install_request(in);
+    case Kind::write_in_progress:
+      return WriteInProgress{.waited = Duration(in.signed_number()), .round = in.number()};
     case Kind::install_reply:
       return read_install_reply(in);
     case Kind::vote_request:
@@ -274,7 +270,7 @@ MessageBody read_body(ByteReader& in, Kind kind) {
 
 }  // namespace
 
-void encode_message(const Message& message, std::string& out, std::uint8_t version) {
+void encode_message(const Message& message, std::string& out, std::uint8_t /*version*/) {
   ByteWriter writer(out);
   writer.byte(static_cast<std::uint8_t>(tag_of(message.body)));
   writer.number(message.id.incarnation.value);
@@ -283,21 +279,12 @@ void encode_message(const Message& message, std::string& out, std::uint8_t versi
   writer.number(message.hlc.counter);
   writer.number(message.term.value);
   std::visit([&](const auto& body) { write_body(writer, body); }, message.body);
-  if (version < wire_version_with_starts) {
-    return;
-  }
-  if (const auto* reply = std::get_if<AppendReply>(&message.body)) {
-    writer.number(reply->forgot.value);
-  } else if (const auto* vote = std::get_if<VoteReply>(&message.body)) {
-    writer.number(vote->last_index.value);
-    writer.number(vote->last_term.value);
-  }
 }
 
 std::optional<Message> decode_message(std::string_view bytes,
                                       NodeId from,
                                       NodeId to,
-                                      std::uint8_t version) {
+                                      std::uint8_t /*version*/) {
   ByteReader in(bytes);
   Message message{
       .from = std::move(from), .to = std::move(to), .id = {}, .hlc = {}, .term = {}, .body = {}};
@@ -308,13 +295,6 @@ std::optional<Message> decode_message(std::string_view bytes,
   message.hlc.counter = static_cast<std::uint32_t>(in.number());
   message.term = {in.number()};
   message.body = read_body(in, kind);
-  const bool is_old = version < wire_version_with_starts;
-  if (auto* reply = std::get_if<AppendReply>(&message.body); reply != nullptr && !is_old) {
-    reply->forgot = {in.number()};
-  } else if (auto* vote = std::get_if<VoteReply>(&message.body); vote != nullptr && !is_old) {
-    vote->last_index = {in.number()};
-    vote->last_term = {in.number()};
-  }
   if (!in.finished()) {
     return std::nullopt;
   }

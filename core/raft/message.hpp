@@ -72,18 +72,31 @@ struct VoteReply {
   Term last_term{};
 };
 
+// Tells a leader or a candidate that the sender is alive and that its reply is waiting for a slow
+// disk. It acknowledges no entry and grants no vote. Without it, slow followers would fail the
+// leader's quorum check, and a candidate would start new terms faster than the votes can be
+// persisted.
+struct WriteInProgress {
+  Duration waited{};        // how long the current write has taken so far
+  std::uint64_t round = 0;  // of the AppendRequest that it answers; 0 if a vote is being written
+};
+
 // The leader orders its successor to campaign at once (thesis §3.10).
 struct TimeoutNow {};
 
 // A follower hands a client's request to the leader, one hop at most.
 struct ForwardRequest {
   Request request;
-  Duration timeout{};  // what is left of the client's patience
+  Duration timeout{};  // the time left until the request's deadline
+  std::optional<AuthGuard> guard{};
 };
 
 struct ForwardReply {
   MessageId request;  // the id of the ForwardRequest's message: it outlives restarts
   Outcome outcome;
+  // The last entry that the leader had applied. The follower applies it before it answers its
+  // client.
+  Position applied{};
 };
 
 using MessageBody = std::variant<AppendRequest,
@@ -94,7 +107,8 @@ using MessageBody = std::variant<AppendRequest,
                                  VoteReply,
                                  TimeoutNow,
                                  ForwardRequest,
-                                 ForwardReply>;
+                                 ForwardReply,
+                                 WriteInProgress>;
 
 struct Message {
   NodeId from;
@@ -108,20 +122,16 @@ struct Message {
 // "AppendEntries", "AppendEntriesReply", "RequestVote", ... as the event stream prints it.
 std::string_view kind_of(const MessageBody& body);
 
-// The versions of what members say to each other, and of the entries they write. Members that run
-// different ones serve together: a link uses what both of its ends speak, and a new kind of entry
-// is written when all members can read it (Raft::all_speak).
-constexpr std::uint8_t wire_version = 5;         // the newest that this graftd speaks
-constexpr std::uint8_t wire_version_oldest = 3;  // and the oldest
-// From here on greetings tell starts and addresses, and there are AppendReply::forgot,
-// Member::since, and what a vote was asked for with.
-constexpr std::uint8_t wire_version_with_starts = 4;
-// From here on a store can have a history, and there are transactions.
-constexpr std::uint8_t wire_version_with_history = 5;
+// The newest and the oldest version of the peer protocol and of the log entries that this build
+// understands. A link uses the newest version that both ends support (net/peers/greeting.hpp). A
+// later version may write a new kind of entry only when Raft::all_speak() is true for it.
+constexpr std::uint8_t wire_version = 6;
+constexpr std::uint8_t wire_version_oldest = 6;
 
 // A message as bytes, without length or checksum: those belong to the stream
 // (net/peers/stream.hpp). Integers are LEB128 varints, so that a heartbeat stays small. `from` and
-// `to` are not encoded: a stream joins two known servers.
+// `to` are not encoded: a stream joins two known servers. `version` is that of the link; so far
+// there is only one.
 void encode_message(const Message& message, std::string& out, std::uint8_t version = wire_version);
 
 // Nothing for bytes that encode_message has not made. Sizes claimed in the bytes are never

@@ -19,8 +19,8 @@ struct Options {
   Duration broken_link_delay_max = std::chrono::milliseconds(100);
   // A campaign that has neither won nor lost is tried again after a random time between one and
   // four heartbeat intervals: a vote takes a round trip and a write, not an election timeout.
-  // Where votes take long to write, all these times grow with them.
-  // A leader whose own write takes longer than this gives up leadership.
+  // A candidate waits longer for voters that are still writing their votes.
+  // A leader whose own write takes longer than this steps down if a quorum of the others is faster.
   Duration disk_stall_max = std::chrono::milliseconds(1500);
 
   // Entries and bytes of one AppendEntries; at least one entry is always sent.

@@ -61,10 +61,17 @@ class Progress {
   // Without an answer to a probe for a whole heartbeat interval: it may be asked again.
   void allow_probe() { probe_sent_ = false; }
 
+  // Returns slowest_write, or 0 if it was reported more than 10 s ago.
+  Duration recent_slowest_write(Instant now) const {
+    return now - slowest_write_at < std::chrono::seconds(10) ? slowest_write : Duration{};
+  }
+
   std::optional<Instant> heard;  // when the last answer in this term came
   bool link_broken = false;      // since then
   bool silence_told = false;     // to people, since then
   std::uint64_t round = 0;       // the last confirmation round it answered
+  Duration slowest_write{};      // the longest wait for its disk that it has reported recently
+  Instant slowest_write_at{};
 
  private:
   struct Sent {

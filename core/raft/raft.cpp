@@ -55,6 +55,7 @@ event::MessageFields fields_of(const MessageBody& body) {
                    fields.ok = true;
                  },
                  [](const TimeoutNow&) {},
+                 [](const WriteInProgress&) {},
                  [](const ForwardRequest&) {},
                  [](const ForwardReply&) {},
              },
@@ -121,6 +122,9 @@ void Raft::tick(Turn& turn) {
     }
     return;
   }
+  if (vote_notice_due_ && turn.now.mono >= *vote_notice_due_) {
+    report_pending_vote(turn);
+  }
   if (turn.now.mono < election_due_) {
     return;
   }
@@ -168,6 +172,7 @@ bool Raft::receive(Turn& turn, const Received& received) {
                  [&](const InstallReply& it) { on_install_reply(turn, message, it); },
                  [&](const VoteRequest& it) { on_vote_request(turn, message, it); },
                  [&](const VoteReply& it) { on_vote_reply(turn, message, it); },
+                 [&](const WriteInProgress& it) { on_write_in_progress(turn, message, it); },
                  [&](const TimeoutNow&) { on_timeout_now(turn, message); },
                  [](const ForwardRequest&) {},
                  [](const ForwardReply&) {},
@@ -201,6 +206,7 @@ void Raft::adopt_term(Turn& turn, Term term, std::string_view why) {
   ensure(term > hard_state_.term, "terms only grow");
   const Term old = std::exchange(hard_state_.term, term);
   hard_state_.vote.reset();
+  vote_notice_due_.reset();
   leader_.reset();
   leader_heard_.reset();
   recorder_.set_term(term);
@@ -212,6 +218,7 @@ void Raft::adopt_term(Turn& turn, Term term, std::string_view why) {
 void Raft::save_hard_state(Turn& turn) {
   turn.out.write.hard_state = hard_state_;
   vote_since_ = turn.now.mono;
+  write_since_ = write_since_.value_or(turn.now.mono);
   recorder_.record(
       turn, event::HardStatePersist{.term = hard_state_.term, .voted_for = hard_state_.vote});
 }
@@ -257,30 +264,24 @@ void Raft::see_leader(Turn& turn, const NodeId& leader) {
 
 void Raft::reset_election_timer(Instant now) {
   timer_set_ = now;
-  election_due_ = now + random_.between(patience(), 2 * patience());
+  election_due_ = now + random_.between(options_.election_timeout, 2 * options_.election_timeout);
 }
 
 void Raft::persisted(Turn& turn, const Persisted& written) {
   if (log_.term_at(written.last) == written.last_term && written.last > persisted_) {
     persisted_ = written.last;
   }
-  if (entries_since_ && persisted_ == log_.last_index()) {
-    // A disk that was slow is quick again; votes are too rare to tell.
-    vote_takes_ =
-        std::min(vote_takes_, turn.now.mono - *std::exchange(entries_since_, std::nullopt));
-  }
   if (vote_since_ && written.hard_state_term == term()) {
     note_vote_written(turn);
   }
+  const bool more_to_write = vote_since_ || persisted_ < log_.last_index();
+  write_since_ = more_to_write ? std::optional(turn.now.mono) : std::nullopt;
   if (auto* candidate = std::get_if<Candidate>(&role_);
       candidate != nullptr && written.hard_state_term == term() && hard_state_.vote == self_) {
     candidate->granted.insert(self_);
     count_votes(turn);
   }
   if (leads()) {
-    Leader& leader = leader_role();
-    leader.write_since =
-        persisted_ == log_.last_index() ? std::nullopt : std::optional(turn.now.mono);
     advance_commit_by_quorum(turn);
   }
 }
@@ -312,7 +313,7 @@ void Raft::peer_link(Turn& turn, const PeerLink& link) {
 
 Instant Raft::deadline() const {
   if (!leads()) {
-    return election_due_;
+    return std::min(election_due_, vote_notice_due_.value_or(election_due_));
   }
   const Leader& leader = leader_role();
   Instant due = std::min(leader.heartbeat_due, leader.quorum_check_due);

@@ -52,12 +52,13 @@
 //                  promises count again when it has caught up as a learner (starts.cpp);
 //   transfer       the leader brings its successor up to date and tells it to campaign (§3.10).
 //
-// Timers adapt to the disks: an election takes two writes, so whoever saw that a vote takes long is
-// as much more patient, and campaigns no more while its own is owed.
+// Slow disks make writes slower but do not cause elections. A member whose reply is waiting for its
+// disk says so (WriteInProgress), which counts for the leader's quorum check and makes a candidate
+// wait. While it writes a term or a vote, it neither campaigns nor grants pre-votes.
 //
 // Where we differ: a broken connection to the leader ends the belief that it is alive and brings
 // the next pre-vote forward. That can cost a needless pre-vote, never more. A leader whose own disk
-// does not finish a write in time gives up, because it could lead for ever without it. One whose
+// stalls steps down if the others are faster, because it could lead for ever without it. One whose
 // disk is full looks for a successor with room; a server that cannot write at all is silent where
 // it would have to promise, as if its messages were lost. Left out: joint consensus, leases.
 
@@ -115,6 +116,8 @@ class Raft {
   bool answers(const NodeId& peer, Instant now) const;
   // Heard, and has nearly all that the log had an election timeout ago, however fast it grows.
   bool is_level(const NodeId& peer, Instant now) const;
+  // Returns true if a quorum, this server included, answers().
+  bool has_quorum_contact(Instant now) const;
   bool transferring() const;
 
   std::uint64_t uncommitted_bytes() const { return uncommitted_bytes_; }
@@ -127,6 +130,8 @@ class Raft {
   bool leads_for_sure() const;
   RoleName role_name() const;
 
+  // Advances the commit index to an entry that the leader has applied, if the log has that entry.
+  void learn_commit(Turn& turn, const Position& committed);
   void take_disk_space(Turn& turn, DiskSpace space);
 
   DiskSpace disk_space() const { return disk_space_; }
@@ -137,8 +142,9 @@ class Raft {
   bool is_overruled() const;   // by a majority that had forgotten what was confirmed here
   // The last start of a server that was heard of; null when it had another directory then.
   const KnownStart* known_start(const NodeId& server, DirectoryId directory) const;
+  // Returns true if every member supported this wire version when it was last met.
   bool all_speak(std::uint8_t version) const;
-  // The start before which a joiner has promised nothing; 0: not known, or not all can read it.
+  // The start before which a joiner has promised nothing; 0: not known.
   Incarnation joins_since(const NodeId& server, DirectoryId directory) const;
 
   const std::optional<NodeId>& vote() const { return hard_state_.vote; }
@@ -147,6 +153,7 @@ class Raft {
 
   // The leader as long as it is heard, for people: after that nobody knows whether it leads.
   std::optional<NodeId> leader_in_sight(Instant now) const;
+  bool has_leader(Instant now) const;
 
   std::optional<Instant> leader_heard() const { return leader_heard_; }
 
@@ -216,12 +223,11 @@ class Raft {
     std::map<NodeId, Progress> peers;
     Index first;          // the no-op of this term
     Instant since;        // when this term began for us
-    Duration patience{};  // with answers, for which the others may have to write first
+    Duration patience{};  // how long a follower may be silent before the quorum check misses it
     Instant heartbeat_due, quorum_check_due;
-    Index last_at_check, last_before;    // the last entries at the last two of these checks
-    std::optional<Instant> write_since;  // since when our own disk owes us entries
-    bool proposed = false;               // since the last batch ended
-    std::uint64_t batch_cause = 0;       // the event that led to the last proposal or read of it
+    Index last_at_check, last_before;  // the last entries at the last two of these checks
+    bool proposed = false;             // since the last batch ended
+    std::uint64_t batch_cause = 0;     // the event that led to the last proposal or read of it
     std::uint64_t round = 0;
     std::vector<std::uint64_t> reads;  // wait for the next round
     std::optional<ReadRound> confirming;
@@ -298,7 +304,7 @@ class Raft {
   bool is_voter_here(const Configuration& configuration) const;
   bool may_campaign() const;
   void set_campaign_timer(Instant now);
-  Duration patience() const;
+  void report_pending_vote(Turn& turn);
   void note_vote_written(Turn& turn);
   void start_pre_vote(Turn& turn, std::string_view why);
   void start_election(Turn& turn, bool transfer, std::string_view why);
@@ -306,7 +312,9 @@ class Raft {
   void count_pre_votes(Turn& turn);
   void count_votes(Turn& turn);
   void become_leader(Turn& turn);
-  std::string_view vote_refusal(const Message& message, const VoteRequest& request) const;
+  std::string_view vote_refusal(const Message& message,
+                                const VoteRequest& request,
+                                Instant now) const;
   void on_vote_request(Turn& turn, const Message& message, const VoteRequest& request);
   void refuse_while_leader_lives(Turn& turn, const Message& message, const VoteRequest& request);
   void on_vote_reply(Turn& turn, const Message& message, const VoteReply& reply);
@@ -326,6 +334,8 @@ class Raft {
   void accept_entries(Turn& turn, const AppendRequest& request);
   bool chain_is_whole(const AppendRequest& request) const;
   bool is_durable(Index match) const;
+  void reply_to_append(Turn& turn, const NodeId& leader, const AppendReply& reply);
+  void on_write_in_progress(Turn& turn, const Message& message, const WriteInProgress& notice);
   void cut_off(Turn& turn, Index from);
   Progress* hear(const Turn& turn, const NodeId& peer);
   void on_append_reply(Turn& turn, const Message& message, const AppendReply& reply);
@@ -350,6 +360,7 @@ class Raft {
   void match_peers_to_configuration(Turn& turn, const Configuration& old);
   void promote_learners(Turn& turn);
   void look_for_dead(Turn& turn);
+  bool others_write_faster(Instant now) const;
   void check_quorum(Turn& turn);
   void pursue_transfer(Turn& turn);
   std::optional<NodeId> best_successor(Instant now, const std::set<NodeId>& except) const;
@@ -384,10 +395,11 @@ class Raft {
   LeaderCommit leader_commit_;
   Instant election_due_;
   Instant timer_set_;
-  std::optional<Instant> vote_since_;     // since when our disk owes us a term or a vote
-  std::optional<Instant> entries_since_;  // and entries of a leader
-  Duration vote_took_{};                  // to write, the last of them
-  Duration vote_takes_{};                 // as a rule: the shorter of the last two
+  std::optional<Instant> vote_since_;  // since when a term or a vote has been waiting for the disk
+  std::optional<Instant>
+      write_since_;  // since when the disk has been busy without finishing a write
+  std::optional<Instant>
+      vote_notice_due_;  // the next WriteInProgress for the candidate we voted for
 
   std::map<NodeId, std::uint64_t> refused_;  // messages that no member sends, by who sent them
   std::uint64_t refused_messages_ = 0;       // of all of them

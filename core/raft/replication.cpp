@@ -63,14 +63,12 @@ void Raft::append_own(Turn& turn, Payload payload, const std::string& op, std::s
               .term = term(),
               .chain = chain_after(before.chain, term(), payload),
               .payload = std::move(payload)};
-  if (Leader& leader = leader_role(); !leader.write_since) {
-    leader.write_since = turn.now.mono;
-  }
   store_entry(turn, std::move(entry));
   record_append(turn, before, op, source);
 }
 
 void Raft::store_entry(Turn& turn, Entry entry) {
+  write_since_ = write_since_.value_or(turn.now.mono);
   uncommitted_bytes_ += weight_of(entry);
   turn.out.write.entries.push_back(entry);
   log_.append(std::move(entry));
@@ -162,15 +160,14 @@ void Raft::on_append_request(Turn& turn, const Message& message, const AppendReq
   }
   if (request.prev_index >= commit_ && log_.term_at(request.prev_index) != request.prev_term) {
     const Position agreeing = log_.last_agreeing(request.prev_index.prev(), request.prev_term);
-    send(turn,
-         message.from,
-         AppendReply{.accepted = false,
-                     .match = request.prev_index,
-                     .hint_index = agreeing.index,
-                     .hint_term = agreeing.term,
-                     .round = request.round,
-                     .forgot = has_forgotten() ? forgot_ : Incarnation{}},
-         !is_durable({}));
+    reply_to_append(turn,
+                    message.from,
+                    AppendReply{.accepted = false,
+                                .match = request.prev_index,
+                                .hint_index = agreeing.index,
+                                .hint_term = agreeing.term,
+                                .round = request.round,
+                                .forgot = has_forgotten() ? forgot_ : Incarnation{}});
     return;
   }
   if (!chain_is_whole(request)) {
@@ -196,13 +193,46 @@ void Raft::on_append_request(Turn& turn, const Message& message, const AppendReq
   // (catalogue C2, C6).
   const Index match{request.prev_index.value + request.entries.size()};
   advance_commit(turn, std::min(request.commit, match), "leader");
-  send(turn,
-       message.from,
-       AppendReply{.accepted = true,
-                   .match = match,
-                   .round = request.round,
-                   .forgot = has_forgotten() ? forgot_ : Incarnation{}},
-       !is_durable(match));
+  reply_to_append(turn,
+                  message.from,
+                  AppendReply{.accepted = true,
+                              .match = match,
+                              .round = request.round,
+                              .forgot = has_forgotten() ? forgot_ : Incarnation{}});
+}
+
+void Raft::reply_to_append(Turn& turn, const NodeId& leader, const AppendReply& reply) {
+  const bool waits_for_disk = !is_durable(reply.accepted ? reply.match : Index{});
+  const Duration waited = turn.now.mono - write_since_.value_or(turn.now.mono);
+  if (waits_for_disk && waited > options_.heartbeat_interval && disk_space_ != DiskSpace::none &&
+      !has_forgotten()) {
+    send(turn, leader, WriteInProgress{.waited = waited, .round = reply.round}, false);
+  }
+  send(turn, leader, reply, waits_for_disk);
+}
+
+// The notice may confirm a read (§6.4): the sender was in our term after the round began, and that
+// needs nothing on its disk.
+void Raft::on_write_in_progress(Turn& turn, const Message& message, const WriteInProgress& notice) {
+  if (std::holds_alternative<Candidate>(role_) && configuration().is_voter(message.from)) {
+    reset_election_timer(turn.now.mono);
+  }
+  Progress* progress = hear(turn, message.from);
+  if (progress == nullptr) {
+    return;
+  }
+  if (notice.waited >= progress->recent_slowest_write(turn.now.mono)) {
+    progress->slowest_write = notice.waited;
+    progress->slowest_write_at = turn.now.mono;
+  }
+  progress->round = std::max(progress->round, notice.round);
+  confirm_reads(turn);
+}
+
+void Raft::learn_commit(Turn& turn, const Position& committed) {
+  if (!leads() && log_.position_at(committed.index) == committed) {
+    advance_commit(turn, committed.index, "leader");
+  }
 }
 
 // Whether our term and the log up to here are on the disk already. Then an answer need not wait for
@@ -241,7 +271,6 @@ void Raft::accept_entries(Turn& turn, const AppendRequest& request) {
   if (log_.holds(first_new->index)) {
     cut_off(turn, first_new->index);
   }
-  entries_since_ = entries_since_.value_or(turn.now.mono);
   const Position before = log_.last_position();
   for (auto entry = first_new; entry != request.entries.end(); ++entry) {
     store_entry(turn, *entry);

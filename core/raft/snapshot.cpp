@@ -25,7 +25,7 @@ SnapshotHead Raft::head_at(Index applied) const {
           .configuration_index = in_force.index,
           .configuration = in_force.configuration,
           .digest = {},
-          .counting = {}};
+          .revisions = {}};
 }
 
 // The state on the disk goes up to here, so that the log need not. A late report of an older one

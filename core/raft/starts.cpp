@@ -44,20 +44,11 @@ event::LogLine error(std::string message) {
 
 }  // namespace
 
-// Of whom no start is known, no version is known either: it may run an older one.
+// A member that was never met may run any version.
 bool Raft::all_speak(std::uint8_t version) const {
-  const auto& members = configuration().members;
-  const bool is_of_starts = version <= wire_version_with_starts;
-  if (is_of_starts && std::ranges::any_of(members, [](const auto& member) {
-        return member.second.since != Incarnation{};
-      })) {
-    return true;  // all have read it already
-  }
-  return std::ranges::all_of(members, [&](const auto& member) {
+  return std::ranges::all_of(configuration().members, [&](const auto& member) {
     const KnownStart* known = known_start(member.first, member.second.directory);
-    const bool was_never_started = member.second.directory.value == 0;
-    return member.first == self_ || (is_of_starts && was_never_started) ||
-           (known != nullptr && known->speaks >= version);
+    return member.first == self_ || (known != nullptr && known->speaks >= version);
   });
 }
 
@@ -69,9 +60,7 @@ const KnownStart* Raft::known_start(const NodeId& server, DirectoryId directory)
 
 Incarnation Raft::joins_since(const NodeId& server, DirectoryId directory) const {
   const KnownStart* known = known_start(server, directory);
-  const bool is_read = known != nullptr && known->speaks >= wire_version_with_starts &&
-                       all_speak(wire_version_with_starts);
-  return is_read ? known->last : Incarnation{};
+  return known != nullptr ? known->last : Incarnation{};
 }
 
 bool Raft::is_void(const NodeId& server, Incarnation start) const {
@@ -93,7 +82,8 @@ bool Raft::is_forgetful(const NodeId& peer) const {
 bool Raft::is_answer_of_an_earlier_life(const Message& message) const {
   const bool is_answer = std::holds_alternative<AppendReply>(message.body) ||
                          std::holds_alternative<InstallReply>(message.body) ||
-                         std::holds_alternative<VoteReply>(message.body);
+                         std::holds_alternative<VoteReply>(message.body) ||
+                         std::holds_alternative<WriteInProgress>(message.body);
   const auto met = met_.find(message.from);
   const Member* member = configuration().find(message.from);
   return is_answer && met != met_.end() && member != nullptr &&
@@ -105,10 +95,6 @@ void Raft::meet(Turn& turn, const Introduction& peer) {
   met_.erase(peer.id);
   const bool is_another =
       member != nullptr && member->directory.value != 0 && member->directory != peer.directory;
-  if (peer.speaks < wire_version_with_starts && member != nullptr && !is_another &&
-      known_starts_.erase(peer.id) > 0) {
-    turn.out.write.starts = known_starts_;  // it will not know its present start later
-  }
   if (peer.starts.empty()) {
     return;
   }
@@ -291,8 +277,7 @@ void Raft::remember_members(Turn& turn) {
 
 // One at a time, and only when the others are a quorum without it.
 void Raft::take_back_forgetful(Turn& turn) {
-  if (forgetful_.empty() || change_refusal() || transferring() ||
-      !all_speak(wire_version_with_starts)) {
+  if (forgetful_.empty() || change_refusal() || transferring()) {
     return;
   }
   for (const auto& [id, forgotten] : forgetful_) {

@@ -14,27 +14,6 @@ namespace {
 // So that an event line stays below its limit of 16 KB.
 constexpr std::size_t applied_in_one_event_max = 256;
 
-Refused refusal_of_flaw(Flaw flaw) {
-  switch (flaw) {
-    case Flaw::lease_missing:
-      return {ErrorCode::not_found, "there is no such lease; nothing was written"};
-    case Flaw::lease_taken:
-      return {ErrorCode::conflict, "there is a lease of that number already; nothing was written"};
-    case Flaw::key_missing:
-      return {ErrorCode::key_missing, "there is no such key; nothing was written"};
-    case Flaw::not_yet:
-      return {ErrorCode::not_yet, "a revision that was to be read is yet to come"};
-    case Flaw::too_many_keys:
-    case Flaw::none:
-      break;
-  }
-  return {
-      ErrorCode::bad_request,
-      "no more than " + std::to_string(erased_max) +
-          " keys can go at once, be compared by a transaction, or be tied to one lease; nothing "
-          "was written. Delete many in parts, with a limit"};
-}
-
 FirstDecision summary_of(const Decision& decision, Revision revision, bool changed) {
   FirstDecision first{
       .revision = revision, .held = decision.held, .changed = changed, .flaw = decision.flaw};
@@ -48,6 +27,37 @@ FirstDecision summary_of(const Decision& decision, Revision revision, bool chang
 
 }  // namespace
 
+Refused Replica::State::refusal_of_flaw(Flaw flaw) const {
+  switch (flaw) {
+    case Flaw::lease_missing:
+      return {ErrorCode::not_found, "there is no such lease; nothing was written"};
+    case Flaw::lease_taken:
+      return {ErrorCode::conflict, "there is a lease of that number already; nothing was written"};
+    case Flaw::key_missing:
+      return {ErrorCode::key_missing, "there is no such key; nothing was written"};
+    case Flaw::not_yet:
+      return future_refusal({});
+    case Flaw::compacted:
+      return compacted_refusal({});
+    case Flaw::forbidden:
+      return {ErrorCode::forbidden,
+              "the lease has keys that this user has no permission for; use a lease of your own"};
+    case Flaw::too_many_keys:
+    case Flaw::none:
+      break;
+  }
+  return {
+      ErrorCode::bad_request,
+      "no more than " + std::to_string(erased_max) +
+          " keys can go at once, be compared by a transaction, or be tied to one lease; nothing "
+          "was written. Delete many in parts, with a limit"};
+}
+
+Refused Replica::State::stale_auth_refusal() {
+  return {ErrorCode::auth_changed,
+          "users or roles changed while the request was under way; it had no effect, so try again"};
+}
+
 void Replica::State::apply_committed(Turn& turn) {
   if (applied >= raft.commit()) {
     return;
@@ -57,46 +67,53 @@ void Replica::State::apply_committed(Turn& turn) {
         .first = applied.next(), .last = {}, .chains = {}, .revisions = {}, .state = {}};
     while (applied < raft.commit() && event.chains.size() < applied_in_one_event_max) {
       const Entry& entry = raft.log().at(applied.next());
-      if (holds_compaction(entry.payload)) {
-        pursue_watches(turn);  // while it is known what happened
-      }
-      const Revision before = values.counting().value_or(Counting{}).revision;
+      const Revision before = values.revisions().revision;
       const Outcome outcome = carry_out(entry);
       const auto* decided = std::get_if<Decided>(&outcome);
       if (decided != nullptr && decided->index == entry.index) {  // not an earlier one
-        time_leases(turn, decided->decision);
         record_decision(turn, entry, before, *decided);
       }
       applied = entry.index;
       bytes_since_snapshot += weight_of(entry);
       event.chains.push_back(entry.chain);
       if (recorder.full()) {
-        event.revisions.push_back(
-            values.counting().value_or(Counting{{applied.value}, {}}).revision);
+        event.revisions.push_back(values.revisions().revision);
       }
-      while (const std::optional<Ticket> next = waiting.proposed_at(entry.index)) {
-        const Ticket ticket = *next;
-        // Another entry at this index is the only proof that ours is not in the log for good.
-        const bool ours = std::get<phase::Proposed>(waiting.at(ticket).phase).term == entry.term;
-        answer(turn,
-               ticket,
-               ours ? outcome
-                    : Outcome(Refused{ErrorCode::not_leader,
-                                      "this server lost leadership before the write was "
-                                      "replicated; it was not carried out"}));
-      }
+      answer_proposed(turn, entry, outcome);
     }
     event.last = applied;
     event.state = state_digest();
-    if (!values.counting()) {
-      event.revisions.clear();
-    }
     recorder.record(turn, std::move(event));
   }
   session_clock.see(sessions.time_us(), turn.now.mono);
 }
 
+void Replica::State::answer_proposed(Turn& turn, const Entry& entry, const Outcome& outcome) {
+  while (const std::optional<Ticket> ticket = waiting.proposed_at(entry.index)) {
+    const WaitingRequest& request = waiting.at(*ticket);
+    const auto* renewal = std::get_if<RenewRequest>(&request.request);
+    // Another entry at this index is the only proof that ours is not in the log for good.
+    if (std::get<phase::Proposed>(request.phase).term != entry.term) {
+      answer(turn,
+             *ticket,
+             Refused{ErrorCode::not_leader,
+                     "this server lost leadership before the write was replicated; it was not "
+                     "carried out"});
+    } else if (renewal != nullptr && std::holds_alternative<Applied>(outcome)) {
+      answer(turn, *ticket, outcome_of_renewal(renewal->lease));
+    } else {
+      answer(turn, *ticket, outcome);
+    }
+  }
+}
+
+// A stale guard is rejected before the session sees the entry, so that the retry is not taken for a
+// duplicate.
 Outcome Replica::State::carry_out(const Entry& entry) {
+  if (const std::optional<AuthGuard> guard = guard_of(entry.payload);
+      guard && values.is_stale(*guard)) {
+    return stale_auth_refusal();
+  }
   return holds_session(entry.payload) ? carry_out_in_session(entry) : carry_out_fresh(entry, {});
 }
 
@@ -134,19 +151,24 @@ Outcome Replica::State::repeat(const KeyTransaction& transaction,
 }
 
 Outcome Replica::State::carry_out_fresh(const Entry& entry, const SessionKey* session) {
-  const Revision before = values.counting().value_or(Counting{}).revision;
+  const Revision before = values.revisions().revision;
   StateMachine::Done done = values.apply(entry.index, entry.payload);
   if (done.decision && session != nullptr) {
-    const bool changed = done.revision > std::max(before, values.counting()->compacted);
-    sessions.remember(*session, summary_of(*done.decision, done.revision, changed));
+    sessions.remember(*session, summary_of(*done.decision, done.revision, done.revision > before));
   }
-  if (done.decision && done.decision->flaw != Flaw::none) {
-    return refusal_of_flaw(done.decision->flaw);
+  if (done.flaw != Flaw::none) {
+    return refusal_of_flaw(done.flaw);
+  }
+  if (done.ended != LeaseId{}) {
+    lessor.forget(done.ended);
+  }
+  if (done.granted != LeaseId{} && lessor.is_started()) {
+    lessor.grant(done.granted, values.leases().find(done.granted)->time);
   }
   if (done.decision) {
     return Decided{entry.index, done.revision, std::move(*done.decision)};
   }
-  return Applied{entry.index, values.counting() ? done.revision : Revision{}};
+  return Applied{entry.index, done.revision};
 }
 
 }  // namespace graftd

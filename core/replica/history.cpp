@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-// When a store begins to count, and how much of its history it keeps (core/kv/history.hpp).
+// Reads at a revision, and automatic compaction of the MVCC history (core/kv/history.hpp).
 
 namespace graftd {
 
@@ -34,44 +34,24 @@ Revision RevisionTimes::older_than(Duration age, Instant now) const {
   return younger == samples_.begin() ? Revision{} : std::prev(younger)->revision;
 }
 
-namespace {
-
-Refused forgotten(Revision revision, Revision oldest) {
+Refused Replica::State::compacted_refusal(Revision revision) const {
+  const std::string subject = revision == Revision{} ? "the requested revision"
+                                                     : "revision " + std::to_string(revision.value);
   return {ErrorCode::compacted,
-          "revision " + std::to_string(revision.value) + " is forgotten; the oldest is " +
-              std::to_string(oldest.value)};
+          subject + " has been compacted (oldest available: " +
+              std::to_string(values.revisions().compacted.value) +
+              "); read the keys again and continue from the revision of that read"};
 }
 
-Refused yet_to_come(Revision revision, Revision last) {
+Refused Replica::State::future_refusal(Revision revision) const {
+  const std::string subject = revision == Revision{} ? "the requested revision"
+                                                     : "revision " + std::to_string(revision.value);
   return {ErrorCode::not_yet,
-          "revision " + std::to_string(revision.value) + " is yet to come; the last one is " +
-              std::to_string(last.value)};
-}
-
-}  // namespace
-
-// False: it is refused, because not every member could read it.
-bool Replica::State::may_count(Turn& turn, Ticket ticket) {
-  if (values.counting() || raft.all_speak(wire_version_with_history)) {
-    return true;
-  }
-  answer(turn,
-         ticket,
-         Refused{ErrorCode::conflict,
-                 "transactions need a newer graftd on every member; one of them runs an older "
-                 "one, or was not met yet"});
-  return false;
+          subject + " is in the future (current revision: " +
+              std::to_string(values.revisions().revision.value) + ")"};
 }
 
 void Replica::State::propose_transaction(Turn& turn, Ticket ticket, const TransactionRequest& it) {
-  if (!may_count(turn, ticket)) {
-    return;
-  }
-  if (values.reads_forgotten(it.transaction)) {
-    answer(
-        turn, ticket, Refused{ErrorCode::compacted, "a revision that was to be read is forgotten"});
-    return;
-  }
   if (it.session) {
     propose(turn, ticket, InSession{*it.session, stamp_at(turn.now), it.transaction});
   } else {
@@ -79,64 +59,51 @@ void Replica::State::propose_transaction(Turn& turn, Ticket ticket, const Transa
   }
 }
 
-void Replica::State::propose_compaction(Turn& turn, Ticket ticket, const CompactRequest& it) {
-  if (!may_count(turn, ticket)) {
-    return;
-  }
-  const Counting now = counted_so_far();
-  const Revision to = it.to.value_or(now.revision);
-  if (to > now.revision) {
-    answer(turn, ticket, yet_to_come(to, now.revision));
-  } else if (to <= now.compacted && it.to) {
-    answer(turn, ticket, forgotten(to, now.compacted));
-  } else {
-    propose(turn, ticket, CompactHistory{to});
-  }
-}
-
-// A store without a history counts its entries, and knows no earlier state.
-Counting Replica::State::counted_so_far() const {
-  const Revision last{applied.value};
-  return values.counting().value_or(Counting{last, last.prev()});
-}
-
 Outcome Replica::State::read_list(const ListRequest& list) const {
-  const Counting now = counted_so_far();
+  const Revisions now = values.revisions();
   if (list.at > now.revision) {
-    return yet_to_come(list.at, now.revision);
+    return future_refusal(list.at);
   }
-  if (list.at != Revision{} && (!values.counting() || list.at < now.compacted)) {
-    return forgotten(list.at, values.counting() ? now.compacted : now.revision);
+  if (list.at != Revision{} && list.at < now.compacted) {
+    return compacted_refusal(list.at);
   }
-  return Listed{values.read({list.keys, list.keys_max, list.at, list.extent}),
-                list.at == Revision{} ? now.revision : list.at};
+  return Listed{.listing = values.read({list.keys, list.keys_max, list.at, list.extent}),
+                .revision = list.at == Revision{} ? now.revision : list.at,
+                .current = now.revision};
 }
 
 std::uint64_t Replica::State::history_percent() const {
-  const History* history = values.history();
-  return history == nullptr ? 0
-                            : history->bytes() * (100 / room_for) /
-                                  std::max<std::uint64_t>(options.history_bytes_max, 1);
+  return values.history().bytes() * (100 / room_for) /
+         std::max<std::uint64_t>(options.history_bytes_max, 1);
 }
 
-// A leader's work, one step at a time.
+// Watches hold compacted history only within the limit on its size.
+Revision Replica::State::history_needed_from(Instant now) {
+  const Revision for_followers = history_needed_by_followers(now);
+  const bool is_full = values.history().bytes() > room_for * options.history_bytes_max;
+  return is_full ? for_followers : std::min(for_followers, history_hold.oldest(now));
+}
+
+// Every member frees compacted history. The leader also proposes the next compaction, one at a
+// time.
 void Replica::State::pursue_compaction(Turn& turn) {
-  History* history = values.history();
-  if (history == nullptr || !history->forget_some() || !raft.leads() || raft.transferring() ||
-      raft.disk_space() != DiskSpace::enough) {
+  History& history = values.history();
+  const bool is_freed = history.discard_compacted(history_needed_from(turn.now.mono));
+  if (!is_freed || !raft.leads() || raft.transferring() || raft.disk_space() != DiskSpace::enough) {
     return;
   }
-  revision_times.note(values.counting()->revision, turn.now.mono);
+  const Revision current = values.revisions().revision;
+  revision_times.note(current, turn.now.mono);
   const bool is_under_way = compaction && *compaction > applied;
-  if (is_under_way || history->bytes() <= options.history_bytes_max) {
+  if (is_under_way || history.bytes() <= options.history_bytes_max) {
     return;
   }
-  Revision to =
-      history->revision_behind(std::min(History::dropped_at_once_max, history->size() / 2));
-  if (history->bytes() <= room_for * options.history_bytes_max) {
+  const std::size_t changes = std::min(History::dropped_at_once_max, history.size() / 2);
+  Revision to = std::min(history.revision_behind(changes).next(), current);
+  if (history.bytes() <= room_for * options.history_bytes_max) {
     to = std::min(to, revision_times.older_than(options.history_min, turn.now.mono));
   }
-  if (to > history->compacted()) {
+  if (to > history.compacted()) {
     compaction = raft.propose(turn, encode_command(CompactHistory{to}), "").index;
   }
 }

@@ -6,121 +6,202 @@
 
 namespace graftd {
 
-void LeaseTimes::renew(LeaseId id, Instant ends) {
+void Lessor::start(const Leases& leases, Instant now) {
+  stop();
+  is_started_ = true;
+  advanced_at_ = now;
+  clock_ = started_at_ = logged_clock_ = leases.clock();
+  next_check_ = clock_ + 2 * options_.heartbeat_interval;
+  // Holders need a moment to find the new leader. The grace is counted from the logged deadline
+  // too, so that a series of elections does not add it again and again.
+  const Duration grace = 2 * options_.election_timeout;
+  for (const auto& [id, lease] : leases.all()) {
+    if (lease.deadline == Duration{}) {
+      set_timer(id, {.expiry = clock_ + lease.time, .checkpoint_due = clock_});
+    } else {
+      set_timer(id, {.expiry = std::clamp(clock_ + grace, lease.deadline, lease.deadline + grace)});
+    }
+  }
+}
+
+void Lessor::stop() {
+  is_started_ = is_running_ = false;
+  timers_.clear();
+  by_expiry_.clear();
+  by_checkpoint_due_.clear();
+}
+
+// A leader takes a step at least once per heartbeat, so a longer gap means that it was paused.
+void Lessor::advance(Instant now, bool has_quorum) {
+  const Duration elapsed = now - std::exchange(advanced_at_, now);
+  is_running_ = has_quorum;
+  if (is_running_) {
+    clock_ += std::min(elapsed, 2 * options_.heartbeat_interval);
+  }
+}
+
+std::optional<Instant> Lessor::next_expiry() const {
+  if (!is_running_ || by_expiry_.empty() || by_expiry_.begin()->first <= clock_) {
+    return std::nullopt;
+  }
+  return advanced_at_ + (by_expiry_.begin()->first - clock_);
+}
+
+void Lessor::set_timer(LeaseId id, const Timer& timer) {
   forget(id);
-  ends_.emplace(id, ends);
-  in_order_.emplace(ends, id);
-}
-
-void LeaseTimes::forget(LeaseId id) {
-  if (const auto found = ends_.find(id); found != ends_.end()) {
-    in_order_.erase({found->second, id});
-    ends_.erase(found);
+  timers_.emplace(id, timer);
+  by_expiry_.emplace(timer.expiry, id);
+  if (timer.checkpoint_due) {
+    by_checkpoint_due_.emplace(*timer.checkpoint_due, id);
   }
 }
 
-void LeaseTimes::forget_all() {
-  ends_.clear();
-  in_order_.clear();
+void Lessor::grant(LeaseId id, Duration ttl) {
+  set_timer(id, {.expiry = clock_ + ttl, .checkpoint_due = clock_ + ttl / 2});
 }
 
-std::optional<Instant> LeaseTimes::end_of(LeaseId id) const {
-  const auto found = ends_.find(id);
-  return found == ends_.end() ? std::nullopt : std::optional(found->second);
-}
-
-std::optional<Instant> LeaseTimes::next() const {
-  return in_order_.empty() ? std::nullopt : std::optional(in_order_.begin()->first);
-}
-
-std::vector<LeaseId> LeaseTimes::take_ended(Instant now, std::size_t most) {
-  std::vector<LeaseId> ended;
-  while (ended.size() < most && !in_order_.empty() && in_order_.begin()->first <= now) {
-    ended.push_back(in_order_.begin()->second);
-    forget(ended.back());
+void Lessor::forget(LeaseId id) {
+  const auto timer = timers_.extract(id);
+  if (timer.empty()) {
+    return;
   }
-  return ended;
+  by_expiry_.erase({timer.mapped().expiry, id});
+  if (timer.mapped().checkpoint_due) {
+    by_checkpoint_due_.erase({*timer.mapped().checkpoint_due, id});
+  }
 }
 
-// ---- what a replica does with them ----
+std::optional<Duration> Lessor::time_left(LeaseId id) const {
+  const auto found = timers_.find(id);
+  return found == timers_.end()
+             ? std::nullopt
+             : std::optional(std::max(found->second.expiry - clock_, Duration{}));
+}
 
-namespace {
+std::optional<LeaseCheckpoint> Lessor::renew(LeaseId id, const Lease& lease, Index applied) {
+  const Index checkpoint_index = timers_.at(id).checkpoint_index;
+  grant(id, lease.time);
+  timers_.at(id).checkpoint_index = checkpoint_index;
+  if (lease.deadline == Duration{} && checkpoint_index <= applied) {
+    return std::nullopt;
+  }
+  return LeaseCheckpoint{.clock = clock_, .as_of = applied, .deadlines = {{id, Duration{}}}};
+}
 
-constexpr std::size_t ended_at_once_max = 100;
+std::vector<LeaseId> Lessor::take_expired(std::size_t limit) {
+  std::vector<LeaseId> expired;
+  while (expired.size() < limit && !by_expiry_.empty() && by_expiry_.begin()->first <= clock_) {
+    expired.push_back(by_expiry_.begin()->second);
+    forget(expired.back());
+  }
+  return expired;
+}
 
-}  // namespace
+// The time since the last checkpoint is lost when the leader changes. Checkpoints are therefore
+// frequent early in a term and shortly before an expiry, and rare otherwise.
+std::optional<LeaseCheckpoint> Lessor::take_checkpoint(Index applied, Index index) {
+  constexpr std::size_t deadlines_max = 10'000;
+  if (clock_ < next_check_ || timers_.empty()) {
+    return std::nullopt;
+  }
+  const Duration age = clock_ - started_at_;
+  next_check_ = clock_ + std::max(2 * options_.heartbeat_interval,
+                                  std::min(age / 8, 2 * options_.election_timeout));
 
-// A leader whose term has just begun knows of no holder, and waits for all of them.
+  LeaseCheckpoint checkpoint{.clock = clock_, .as_of = applied};
+  while (checkpoint.deadlines.size() < deadlines_max && !by_checkpoint_due_.empty() &&
+         by_checkpoint_due_.begin()->first <= clock_) {
+    const LeaseId id = by_checkpoint_due_.extract(by_checkpoint_due_.begin()).value().second;
+    Timer& timer = timers_.at(id);
+    timer.checkpoint_due.reset();
+    timer.checkpoint_index = index;
+    checkpoint.deadlines.emplace_back(id, timer.expiry);
+  }
+  const bool any_has_checkpoint = by_checkpoint_due_.size() < timers_.size();
+  const Duration tolerable_loss = std::min(age, by_expiry_.begin()->first - clock_) / 10;
+  if (checkpoint.deadlines.empty() &&
+      (!any_has_checkpoint || clock_ - logged_clock_ < tolerable_loss)) {
+    return std::nullopt;
+  }
+  logged_clock_ = clock_;
+  return checkpoint;
+}
+
+// ---- how the replica uses the lessor ----
+
+void Replica::State::advance_lease_clock(Instant now) {
+  if (lessor.is_started() && raft.leads()) {
+    lessor.advance(now, lessor.empty() || raft.has_quorum_contact(now));
+  }
+}
+
 void Replica::State::pursue_leases(Turn& turn) {
-  if (!raft.leads()) {
-    lease_times.forget_all();
-    leases_timed_in = {};
+  constexpr std::size_t expired_at_once_max = 100;
+  if (!raft.leads_for_sure()) {
+    lessor.stop();
     return;
   }
-  if (leases_timed_in != raft.term()) {
-    leases_timed_in = raft.term();
-    lease_times.forget_all();
-    for (const auto& [id, lease] : values.leases().all()) {
-      lease_times.renew(id, turn.now.mono + lease.time);
-    }
+  if (!lessor.is_started()) {
+    lessor.start(values.leases(), turn.now.mono);
   }
-  const bool may_end = !raft.transferring() && raft.disk_space() == DiskSpace::enough;
-  for (const LeaseId id : lease_times.take_ended(turn.now.mono, ended_at_once_max)) {
-    if (!may_end) {
-      lease_times.renew(id, turn.now.mono + options.heartbeat_interval);
-    } else if (values.leases().find(id) != nullptr) {
-      KeyTransaction end;
-      end.then.push_back(EndLease{id});
-      raft.propose(turn, encode_command(end), "");
-    }
+  if (lessor.empty() || raft.transferring() || raft.disk_space() != DiskSpace::enough) {
+    return;
+  }
+  for (const LeaseId id : lessor.take_expired(expired_at_once_max)) {
+    KeyTransaction end;
+    end.then.push_back(EndLease{.id = id, .as_of = applied});
+    raft.propose(turn, encode_command(end), "");
+  }
+  if (auto checkpoint = lessor.take_checkpoint(applied, raft.log().last_index().next())) {
+    raft.propose(turn, encode_command(*std::move(checkpoint)), "");
   }
 }
 
-// Of those that an entry has granted, the time begins now.
-void Replica::State::time_leases(const Turn& turn, const Decision& decision) {
-  if (leases_timed_in != raft.term()) {
-    return;
-  }
-  for (const OperationResult& result : decision.results) {
-    if (const auto* granted = std::get_if<LeaseGranted>(&result)) {
-      lease_times.renew(granted->id, turn.now.mono + granted->time);
-    }
-  }
-}
-
-// When this leader is confirmed: one that was deposed and does not know must promise nothing.
-Outcome Replica::State::renew_lease(const Turn& turn, LeaseId id) {
+// Called once the leadership is confirmed, because a deposed leader must promise nothing.
+void Replica::State::renew_lease(Turn& turn, Ticket ticket, LeaseId id) {
   const Lease* lease = values.leases().find(id);
-  if (lease == nullptr || !lease_times.end_of(id)) {
-    return Missing{};
+  if (lease == nullptr || !lessor.time_left(id)) {
+    return answer(turn, ticket, Missing{});
   }
-  lease_times.renew(id, turn.now.mono + lease->time);
-  return Renewed{id, lease->time};
+  const std::optional<LeaseCheckpoint> clearing = lessor.renew(id, *lease, applied);
+  if (!clearing) {
+    return answer(turn, ticket, Renewed{id, lease->time});
+  }
+  if (raft.transferring()) {
+    return waiting.move_to(ticket, phase::Queued{});
+  }
+  propose(turn, ticket, *clearing);
 }
 
-Outcome Replica::State::report_leases(const Turn& turn, LeaseId id) const {
+// The outcome of a keep-alive whose entry has just been applied.
+Outcome Replica::State::outcome_of_renewal(LeaseId id) const {
+  const Lease* lease = values.leases().find(id);
+  return lease == nullptr || lease->deadline != Duration{} ? Outcome(Missing{})
+                                                           : Outcome(Renewed{id, lease->time});
+}
+
+Outcome Replica::State::report_leases(LeaseId id) const {
   LeasesReport report;
-  report.revision = values.counting().value_or(Counting{}).revision;
+  report.revision = values.revisions().revision;
   const auto add = [&](LeaseId one, const Lease& lease) {
-    const Instant ends = lease_times.end_of(one).value_or(turn.now.mono);
-    report.leases.push_back(
-        {.id = one, .time = lease.time, .left = ends - turn.now.mono, .keys = {}});
-    report.leases.back().keys_tied = lease.keys.size();
-    if (id != LeaseId{}) {
-      report.leases.back().keys.assign(lease.keys.begin(), lease.keys.end());
-    }
+    report.leases.push_back({.id = one,
+                             .time = lease.time,
+                             .left = lessor.time_left(one).value_or(Duration{}),
+                             .keys_tied = lease.keys.size(),
+                             .keys = {}});
   };
-  if (id != LeaseId{}) {
-    const Lease* lease = values.leases().find(id);
-    if (lease == nullptr) {
-      return Missing{};
+  if (id == LeaseId{}) {
+    for (const auto& [one, lease] : values.leases().all()) {
+      add(one, lease);
     }
-    add(id, *lease);
     return report;
   }
-  for (const auto& [one, lease] : values.leases().all()) {
-    add(one, lease);
+  const Lease* lease = values.leases().find(id);
+  if (lease == nullptr) {
+    return Missing{};
   }
+  add(id, *lease);
+  report.leases.back().keys.assign(lease->keys.begin(), lease->keys.end());
   return report;
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
+#include "core/kv/command.hpp"
+#include "core/kv/leases.hpp"
+#include "core/raft/options.hpp"
 #include "core/types.hpp"
 
-#include <cstddef>
 #include <map>
 #include <optional>
 #include <set>
@@ -11,27 +13,73 @@
 
 namespace graftd {
 
-// When leases end, by the clock of the leader: nobody else counts their time. A new leader gives
-// each of them its whole time again, so that none ends before its holder expects it.
-class LeaseTimes {
+// The leader's countdown for every lease.
+//
+// Leases are timed on the lease clock, which runs only while a leader is running and in contact
+// with a quorum. Elections, outages and pauses of the leader therefore cost a lease no time.
+//
+// A keep-alive normally changes only the leader's memory, so the next leader has to assume that
+// every lease was just renewed. If that were all, a silent lease would never expire while leaders
+// keep changing. The leader therefore writes checkpoints to the log: the lease clock, and the
+// deadline of each lease that it inherited or that has been silent for half its TTL. The next
+// leader continues from there. In return, the first keep-alive after a lease's checkpoint must
+// clear that checkpoint in the log before it is acknowledged. A holder that renews on time causes
+// no log writes, apart from one after each election.
+class Lessor {
  public:
-  // A sign of life of its holder, or the first one. Not of a lease whose end is under way.
-  void renew(LeaseId id, Instant ends);
+  explicit Lessor(const Options& options) : options_(options) {}
+
+  // Starts the countdown. The caller leads and has applied all entries of earlier terms.
+  void start(const Leases& leases, Instant now);
+  void stop();
+
+  bool is_started() const { return is_started_; }
+
+  bool empty() const { return timers_.empty(); }
+
+  // Moves the lease clock. Must be called before the other functions whenever time has passed.
+  void advance(Instant now, bool has_quorum);
+
+  // When the next lease expires, if the clock is running and that is in the future.
+  std::optional<Instant> next_expiry() const;
+
+  void grant(LeaseId id, Duration ttl);
   void forget(LeaseId id);
-  void forget_all();
+  // Returns nullopt if the lease is unknown or has expired.
+  std::optional<Duration> time_left(LeaseId id) const;
 
-  bool empty() const { return ends_.empty(); }
+  // Restarts the countdown of a lease for which time_left() has a value. If this returns a
+  // checkpoint, the keep-alive may be acknowledged only after that checkpoint was committed.
+  std::optional<LeaseCheckpoint> renew(LeaseId id, const Lease& lease, Index applied);
 
-  // Nothing: it is not known, or its end is under way.
-  std::optional<Instant> end_of(LeaseId id) const;
-  // When the next one ends.
-  std::optional<Instant> next() const;
-  // Some of those whose time is up: their end is under way from now on.
-  std::vector<LeaseId> take_ended(Instant now, std::size_t most);
+  // Returns and forgets up to `limit` expired leases. The caller must propose their end.
+  std::vector<LeaseId> take_expired(std::size_t limit);
+  // Returns a checkpoint if one is due. The caller must propose it as the entry `index`.
+  std::optional<LeaseCheckpoint> take_checkpoint(Index applied, Index index);
 
  private:
-  std::map<LeaseId, Instant> ends_;
-  std::set<std::pair<Instant, LeaseId>> in_order_;
+  // All times are on the lease clock.
+  struct Timer {
+    Duration expiry{};
+    std::optional<Duration> checkpoint_due{};  // nullopt once the lease has a checkpoint
+    Index checkpoint_index{};                  // of the last one that this leader proposed for it
+  };
+
+  using Queue = std::set<std::pair<Duration, LeaseId>>;
+
+  void set_timer(LeaseId id, const Timer& timer);
+
+  const Options& options_;
+  bool is_started_ = false;
+  bool is_running_ = false;
+  Instant advanced_at_;
+  Duration clock_{};
+  Duration started_at_{};
+  Duration logged_clock_{};
+  Duration next_check_{};  // for a checkpoint
+  std::map<LeaseId, Timer> timers_;
+  Queue by_expiry_;
+  Queue by_checkpoint_due_;
 };
 
 }  // namespace graftd

@@ -92,7 +92,11 @@ std::size_t parts_of(const KeyTransaction& it) {
 }  // namespace
 
 std::optional<Refused> Replica::State::refusal_of(const Request& request) const {
-  if (std::holds_alternative<WatchRequest>(request) && watches.size() >= options.watches_max) {
+  const auto* watch = std::get_if<WatchRequest>(&request);
+  if (watch != nullptr && watch->continues) {
+    return std::nullopt;
+  }
+  if (watch != nullptr && watches.size() >= options.watches_max) {
     return Refused{ErrorCode::busy,
                    "this server has " + std::to_string(watches.size()) +
                        " watches, and takes no more; ask another one"};

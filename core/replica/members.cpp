@@ -296,7 +296,7 @@ StatusReport Replica::State::status_report(Instant now) const {
   report.waiting = waiting.size() - watches.size();
   report.watches = watches.size();
   report.leases = values.leases().all().size();
-  report.counting = values.counting();
+  report.revisions = values.revisions();
   report.waiting_bytes = waiting.bytes();
   report.uncommitted_bytes = raft.uncommitted_bytes();
   report.leader_changes = leader_changes;

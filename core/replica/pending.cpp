@@ -61,6 +61,10 @@ void PendingRequests::enlist(Ticket ticket, const Phase& phase) {
     by_read_.emplace(reading->read, ticket);
     return;
   }
+  if (const auto* applying = std::get_if<phase::Applying>(&phase)) {
+    by_applying_.emplace(applying->index, ticket);
+    return;
+  }
   by_phase_[phase.index()].insert(ticket);
   if (const auto* forwarded = std::get_if<phase::Forwarded>(&phase)) {
     by_message_.emplace(forwarded->message, ticket);
@@ -77,6 +81,10 @@ void PendingRequests::delist(Ticket ticket, const Phase& phase) {
   }
   if (const auto* reading = std::get_if<phase::Reading>(&phase)) {
     by_read_.erase(reading->read);
+    return;
+  }
+  if (const auto* applying = std::get_if<phase::Applying>(&phase)) {
+    by_applying_.erase({applying->index, ticket});
     return;
   }
   by_phase_[phase.index()].erase(ticket);
@@ -116,6 +124,11 @@ std::vector<Ticket> PendingRequests::proposed_up_to(Index index) const {
   return tickets;
 }
 
+std::optional<Ticket> PendingRequests::applying_up_to(Index index) const {
+  const bool is_due = !by_applying_.empty() && by_applying_.begin()->first <= index;
+  return is_due ? std::optional(by_applying_.begin()->second) : std::nullopt;
+}
+
 std::vector<Ticket> PendingRequests::overdue(Instant now) const {
   std::vector<Ticket> tickets;
   for (const auto& [deadline, ticket] : by_deadline_) {
@@ -142,7 +155,10 @@ std::optional<SessionKey> session_of(const Request& request) {
 }
 
 bool may_be_repeated(const Request& request) {
-  return changes_nothing(request) || session_of(request).has_value();
+  return changes_nothing(request) || session_of(request).has_value() ||
+         std::holds_alternative<RemoveRequest>(request) ||
+         std::holds_alternative<PromoteRequest>(request) ||
+         std::holds_alternative<JoinRequest>(request);
 }
 
 bool is_write(const Request& request) {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <memory_resource>
 #include <optional>
 #include <set>
@@ -51,6 +52,13 @@ struct HandingOver {};
 // For something to happen to keys (core/replica/watches.hpp).
 struct Watching {};
 
+// The leader has answered. The outcome is held until this member has applied the entry `index`, so
+// that a client finds its own writes in later local reads and watches.
+struct Applying {
+  Index index;
+  std::shared_ptr<Outcome> outcome;  // not by value, which would double the size of every request
+};
+
 }  // namespace phase
 
 using Phase = std::variant<phase::Queued,
@@ -59,7 +67,8 @@ using Phase = std::variant<phase::Queued,
                            phase::Reading,
                            phase::Changing,
                            phase::HandingOver,
-                           phase::Watching>;
+                           phase::Watching,
+                           phase::Applying>;
 
 // The follower that forwarded a request, and the message it came with.
 struct Origin {
@@ -75,6 +84,7 @@ struct WaitingRequest {
   Instant deadline;
   std::string op;
   Phase phase;
+  std::optional<AuthGuard> guard{};
   bool may_be_done = false;  // by an earlier attempt of ours
   std::uint64_t weight = 0;  // of the request when it came; add() sets it
 };
@@ -108,6 +118,8 @@ class PendingRequests {
   // The one that was proposed first of those that are left.
   std::optional<Ticket> proposed_at(Index index) const;
   std::vector<Ticket> proposed_up_to(Index index) const;
+  // Returns a request in the phase Applying whose index is at most this one.
+  std::optional<Ticket> applying_up_to(Index index) const;
   std::vector<Ticket> overdue(Instant now) const;
   std::optional<Instant> deadline() const;
 
@@ -128,7 +140,8 @@ class PendingRequests {
 
   template <class P>
   const Tickets& listed_in() const {
-    static_assert(!std::is_same_v<P, phase::Proposed> && !std::is_same_v<P, phase::Reading>);
+    static_assert(!std::is_same_v<P, phase::Proposed> && !std::is_same_v<P, phase::Reading> &&
+                  !std::is_same_v<P, phase::Applying>);
     return by_phase_[Phase(P{}).index()];
   }
 
@@ -143,6 +156,7 @@ class PendingRequests {
   std::pmr::map<MessageId, Ticket> by_message_{&nodes_};
   std::pmr::map<std::uint64_t, Ticket> by_read_{&nodes_};
   std::pmr::multimap<Index, Ticket> by_index_{&nodes_};
+  std::pmr::set<std::pair<Index, Ticket>> by_applying_{&nodes_};
   std::pmr::vector<Tickets> by_phase_{std::variant_size_v<Phase>, &nodes_};
   std::uint64_t bytes_ = 0;
   Ticket last_ = 0;
@@ -154,7 +168,8 @@ bool is_write(const Request& request);
 bool changes_nothing(const Request& request);
 // Nothing for what is no write, or is in no session.
 std::optional<SessionKey> session_of(const Request& request);
-// Asking twice does no harm: it changes nothing, or is carried out once because of its session.
+// Returns true if executing the request twice does no harm: it changes nothing, is an idempotent
+// membership change, or belongs to a session.
 bool may_be_repeated(const Request& request);
 
 // Which forwarded requests this server has taken already, so that a message that the network

@@ -89,7 +89,7 @@ void Replica::State::record_decision(Turn& turn,
                      .revision = decided.revision,
                      .held = decided.decision.held};
   tell_leases(told, entry, decided.decision);
-  if (decided.revision > std::max(before, values.counting()->compacted)) {
+  if (decided.revision > before) {
     const KeyEvents changes = values.events_of(beginning_with(""), decided.revision, false);
     told.keys_changed = changes.events.size();
     for (const KeyEvent& event : first_of(changes.events)) {

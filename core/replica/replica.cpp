@@ -36,9 +36,14 @@ Instant Replica::deadline() const {
   const Instant raft = state_->raft.deadline();
   const std::optional<Instant> request = state_->waiting.deadline();
   const Instant due = request ? std::min(raft, *request) : raft;
-  const std::optional<Instant> lease = state_->lease_times.next();
-  return std::min({due, state_->snapshot_check_due, lease.value_or(due)});
+  const bool may_lose_leader = state_->leader_status == LeaderContact::absent;
+  return std::min({due,
+                   state_->snapshot_check_due,
+                   state_->lessor.next_expiry().value_or(due),
+                   may_lose_leader ? state_->leader_lost_due : due});
 }
+
+LeaderContact Replica::leader_contact() const { return state_->leader_status; }
 
 const Configuration& Replica::configuration() const { return state_->raft.configuration(); }
 
@@ -90,12 +95,13 @@ Replica::State::State(Identity who, Options wanted, Recovered recovered, Moment 
       raft(identity, options, std::move(recovered), now, recorder),
       applied(raft.commit()),
       snapshot_check_due(next_snapshot_check(now)),
-      with_leader(now.mono) {
+      leader_lost_due(now.mono + 3 * options.election_timeout) {
   session_clock.see(sessions.time_us(), now.mono);
 }
 
 void Replica::State::step(Turn& turn, Input& input) {
   recorder.begin_turn();
+  advance_lease_clock(turn.now.mono);
   std::visit(overloaded{
                  [&](Tick) { raft.tick(turn); },
                  [&](Received& it) { on_message(turn, it); },
@@ -243,13 +249,15 @@ void Replica::State::on_report(Turn& turn, EventBody body) {
 void Replica::State::settle(Turn& turn) {
   leader_contact = raft.leader_heard() ? raft.leader_heard() : leader_contact;
   apply_committed(turn);
+  pursue_watches(turn);
   pursue_leases(turn);
   pursue_compaction(turn);
   pursue_snapshots(turn);
   pursue_installs(turn);
   answer_confirmed_reads(turn);
-  pursue_watches(turn);
   take_stand(turn);
+  update_leader_status(turn);
+  answer_applied(turn);
   if (waiting.any_in_phase<phase::Changing>()) {
     pursue_changes(turn);
   }
@@ -262,7 +270,7 @@ void Replica::State::settle(Turn& turn) {
 SnapshotHead Replica::State::snapshot_head() const {
   SnapshotHead head = raft.head_at(applied);
   head.digest = state_digest();
-  head.counting = values.counting();
+  head.revisions = values.revisions();
   return head;
 }
 
@@ -298,6 +306,11 @@ void Replica::State::take_stand(Turn& turn) {
     for (const Ticket ticket : waiting.in_phase<phase::Changing>()) {
       waiting.try_again(ticket);
     }
+    for (const Ticket ticket : waiting.proposed_up_to(raft.log().last_index())) {
+      if (std::holds_alternative<RenewRequest>(waiting.at(ticket).request)) {
+        waiting.try_again(ticket);
+      }
+    }
   }
   if (before.leader != stand.leader) {
     for (const Ticket ticket : waiting.in_phase<phase::Forwarded>()) {
@@ -312,15 +325,13 @@ void Replica::State::take_stand(Turn& turn) {
 }
 
 void Replica::State::expire(Turn& turn) {
-  if (stand.leads || stand.leader) {
-    with_leader = turn.now.mono;
-  }
   for (const Ticket ticket : waiting.overdue(turn.now.mono)) {
     const WaitingRequest& request = waiting.at(ticket);
-    answer(turn,
-           ticket,
-           std::holds_alternative<phase::Watching>(request.phase) ? outcome_of_watch(turn, ticket)
-                                                                  : outcome_at_deadline(request));
+    if (std::holds_alternative<phase::Watching>(request.phase)) {
+      answer_watch(turn, ticket, {.events = {}, .next = next_revision_of(ticket)});
+    } else {
+      answer(turn, ticket, outcome_at_deadline(request));
+    }
   }
 }
 

@@ -34,6 +34,7 @@ class Replica {
   Configuration contacts() const;
   // As the answer to a StatusRequest, without a request.
   StatusReport status(Instant now) const;
+  LeaderContact leader_contact() const;
   // A key as this server has applied it, until the next step. Null: there is none.
   const Versioned* find(std::string_view key) const;
   // Of the log, as far as it goes back.

@@ -46,7 +46,8 @@ void Replica::State::on_client_request(Turn& turn, ClientRequest asked) {
                          .asked = turn.now.mono,
                          .deadline = asked.deadline,
                          .op = std::move(asked.trace),
-                         .phase = phase::Queued{}};
+                         .phase = phase::Queued{},
+                         .guard = std::move(asked.guard)};
   if (recorder.full() && request.op.empty()) {
     request.op =
         recorder.mid_of(identity.node, {identity.incarnation, asked.id.value}).insert(0, "op.");
@@ -81,7 +82,8 @@ void Replica::State::on_forward(Turn& turn,
                          .asked = turn.now.mono,
                          .deadline = turn.now.mono + forward.timeout,
                          .op = recorder.full() ? recorder.mid_of(message.from, message.id) : "",
-                         .phase = phase::Queued{}};
+                         .phase = phase::Queued{},
+                         .guard = forward.guard};
   std::optional<Refused> refusal = refusal_of(request.request);
   const Ticket ticket = waiting.add(std::move(request));
   if (refusal) {
@@ -108,7 +110,26 @@ void Replica::State::on_forward_reply(Turn& turn,
     }
     return;
   }
-  answer(turn, *ticket, reply.outcome);
+  if (message.term == raft.term()) {
+    raft.learn_commit(turn, reply.applied);
+  }
+  // A member does not receive the entry that removes it.
+  const auto* removal = std::get_if<RemoveRequest>(&waiting.at(*ticket).request);
+  if (reply.applied.index <= applied || (removal != nullptr && removal->id == identity.node)) {
+    return answer(turn, *ticket, reply.outcome);
+  }
+  waiting.move_to(*ticket,
+                  phase::Applying{reply.applied.index, std::make_shared<Outcome>(reply.outcome)});
+}
+
+// Without a leader, or during a snapshot transfer, catching up may take longer than a client waits.
+// The outcome is true all the same.
+void Replica::State::answer_applied(Turn& turn) {
+  const bool keeps_up = leader_status == LeaderContact::present && !incoming;
+  while (const auto ticket =
+             waiting.applying_up_to(keeps_up ? applied : Index{~std::uint64_t{0}})) {
+    answer(turn, *ticket, std::move(*std::get<phase::Applying>(waiting.at(*ticket).phase).outcome));
+  }
 }
 
 void Replica::State::dispatch(Turn& turn, Ticket ticket) {
@@ -131,7 +152,9 @@ void Replica::State::dispatch(Turn& turn, Ticket ticket) {
 void Replica::State::forward(Turn& turn, Ticket ticket, const NodeId& leader) {
   const WaitingRequest& request = waiting.at(ticket);
   Message message = raft.make_message(
-      turn, leader, ForwardRequest{request.request, request.deadline - turn.now.mono});
+      turn,
+      leader,
+      ForwardRequest{request.request, request.deadline - turn.now.mono, request.guard});
   raft.record_send(turn, message);
   waiting.move_to(ticket, phase::Forwarded{leader, message.id});
   turn.out.early.push_back(std::move(message));
@@ -147,6 +170,11 @@ void Replica::State::lead(Turn& turn, Ticket ticket) {
                        " is full, and no other server could take over; free some space there"});
     return;
   }
+  // Membership changes have no other check. Reads and writes are checked again when they take
+  // effect.
+  if (const auto& guard = waiting.at(ticket).guard; guard && values.is_stale(*guard)) {
+    return answer(turn, ticket, stale_auth_refusal());
+  }
   const auto read = [&] {
     waiting.move_to(ticket, phase::Reading{raft.request_read(turn, waiting.at(ticket).op)});
     answer_confirmed_reads(turn);
@@ -159,7 +187,7 @@ void Replica::State::lead(Turn& turn, Ticket ticket) {
           [&](const LeasesRequest&) { read(); },
           [&](const WatchRequest&) { watch(turn, ticket); },
           [&](const TransactionRequest& it) { propose_transaction(turn, ticket, it); },
-          [&](const CompactRequest& it) { propose_compaction(turn, ticket, it); },
+          [&](const CompactRequest& it) { propose(turn, ticket, CompactHistory{it.to}); },
           [&](const PutRequest&) { propose_write(turn, ticket); },
           [&](const DeleteRequest&) { propose_write(turn, ticket); },
           [&](const JoinRequest&) { waiting.move_to(ticket, phase::Changing{}); },
@@ -217,17 +245,40 @@ void Replica::State::propose(Turn& turn, Ticket ticket, const Command& command) 
                    "too much is waiting to be replicated; are a majority of the servers up?"});
     return;
   }
-  const Position position = raft.propose(turn, encode_command(command), waiting.at(ticket).op);
+  const WaitingRequest& request = waiting.at(ticket);
+  const Position position = raft.propose(turn, encode_command(command, request.guard), request.op);
   waiting.move_to(ticket, phase::Proposed{position.index, position.term});
 }
 
+std::optional<Refused> Replica::State::refusal_of_guard(const WaitingRequest& request) const {
+  if (!request.guard) {
+    return std::nullopt;
+  }
+  if (values.is_stale(*request.guard)) {
+    return stale_auth_refusal();
+  }
+  const auto* renew = std::get_if<RenewRequest>(&request.request);
+  const auto* report = std::get_if<LeasesRequest>(&request.request);
+  const Lease* lease = values.leases().find(renew != nullptr    ? renew->lease
+                                            : report != nullptr ? report->lease
+                                                                : LeaseId{});
+  if (lease != nullptr && request.guard->lease_keys &&
+      !has_only_keys_in(*lease, *request.guard->lease_keys)) {
+    return refusal_of_flaw(Flaw::forbidden);
+  }
+  return std::nullopt;
+}
+
 void Replica::State::answer_from_state(Turn& turn, Ticket ticket) {
+  if (std::optional<Refused> refusal = refusal_of_guard(waiting.at(ticket))) {
+    return answer(turn, ticket, *std::move(refusal));
+  }
   if (const auto* renew = std::get_if<RenewRequest>(&waiting.at(ticket).request)) {
-    answer(turn, ticket, renew_lease(turn, renew->lease));
+    renew_lease(turn, ticket, renew->lease);
     return;
   }
   if (const auto* leases = std::get_if<LeasesRequest>(&waiting.at(ticket).request)) {
-    answer(turn, ticket, report_leases(turn, leases->lease));
+    answer(turn, ticket, report_leases(leases->lease));
     return;
   }
   if (const auto* list = std::get_if<ListRequest>(&waiting.at(ticket).request)) {
@@ -247,22 +298,24 @@ void Replica::State::answer(Turn& turn, Ticket ticket, Outcome outcome) {
     watches.remove(ticket);
   }
   if (const auto* refused = std::get_if<Refused>(&outcome); refused && request.may_be_done) {
-    // Only of this attempt it is sure that it was not carried out (catalogue K3).
-    outcome = Unknown{"an earlier attempt may have been carried out; the last one was not: " +
-                      refused->message};
+    if (refused->code == ErrorCode::not_found &&
+        std::holds_alternative<RemoveRequest>(request.request)) {
+      outcome = Applied{raft.configuration_index()};  // the earlier attempt has removed the member
+    } else {
+      // Only of this attempt it is sure that it was not carried out (catalogue K3).
+      outcome = Unknown{"an earlier attempt may have been carried out; the last one was not: " +
+                        refused->message};
+    }
   }
   if (request.origin) {
     Message message = raft.make_message(
-        turn, request.origin->node, ForwardReply{request.origin->message, std::move(outcome)});
+        turn,
+        request.origin->node,
+        ForwardReply{
+            request.origin->message, std::move(outcome), raft.log().position_at(applied).value()});
     raft.record_send(turn, message);
     turn.out.early.push_back(std::move(message));
     return;
-  }
-  // Without a history, a write has the index of its entry for a revision.
-  if (auto* write = std::get_if<Applied>(&outcome);
-      write != nullptr && write->revision == Revision{} && is_write(request.request) &&
-      !values.counting() && !session_of(request.request)) {
-    write->revision = {write->index.value};
   }
   record_answer(turn, request, outcome);
   answer_client(turn, request.id, std::move(outcome));
@@ -274,10 +327,14 @@ void Replica::State::answer_client(Turn& turn, RequestId id, Outcome outcome) {
                               .term = raft.term(),
                               .applied = applied,
                               .leader = raft.leader(),
-                              .revision = counted_so_far().revision});
+                              .revisions = values.revisions(),
+                              .cluster = cluster_hash});
 }
 
 Outcome Replica::State::outcome_at_deadline(const WaitingRequest& request) const {
+  if (const auto* applying = std::get_if<phase::Applying>(&request.phase)) {
+    return *applying->outcome;
+  }
   const bool may_be_done = std::holds_alternative<phase::Proposed>(request.phase) ||
                            std::holds_alternative<phase::Forwarded>(request.phase) ||
                            request.may_be_done;

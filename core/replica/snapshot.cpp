@@ -161,10 +161,8 @@ void Replica::State::take_part(Turn& turn, InstallRequest&& request) {
   for (const Cell& cell : request.cells) {
     incoming->values.load(cell.key, cell.versioned);
   }
-  if (request.head && request.head->counting) {
-    sound = incoming->continue_history(*request.head->counting) && sound;
-  }
   if (request.head) {
+    sound = incoming->continue_history(request.head->revisions) && sound;
     const Digest digest = graftd::state_digest(incoming->values, incoming->sessions);
     sound = digest == request.head->digest && sound;
   }
@@ -227,12 +225,7 @@ void Replica::State::adopt_installed(Turn& turn, Incoming installed) {
     raft.snapshot_written(head.position);
     sessions.go_on_from(installed.sessions);
     values.leases().go_on_from(installed.values.leases());
-    if (History* history = values.history()) {
-      const History none;
-      const History* saved = installed.values.history();
-      history->go_on_from(saved != nullptr ? *saved : none,
-                          head.counting.value_or(Counting{}).revision);
-    }
+    values.history().go_on_from(installed.values.history(), head.revisions.revision);
   } else {
     raft.take_installed(turn, head, installed.from);
     superseded.push_back(std::exchange(values, std::move(installed.values)));
@@ -284,6 +277,21 @@ std::optional<Index> Replica::State::needed_by_followers(Instant now) {
   return needed;
 }
 
+// A snapshot must have the same history as the sender had at its index, or members would disagree
+// on which revisions are compacted. A silent follower holds nothing back, and its transfer starts
+// again.
+Revision Replica::State::history_needed_by_followers(Instant now) const {
+  Revision needed{json_safe_limit};
+  for (const auto& [peer, sending] : outgoing) {
+    const Progress* progress = raft.progress_of(peer);
+    if (sending.history && progress != nullptr && progress->heard &&
+        now - *progress->heard <= silence_max) {
+      needed = std::min(needed, values.history().needed_by(*sending.history).value_or(needed));
+    }
+  }
+  return needed;
+}
+
 // Flow control: one part at a time, and the next when the receiver's disk has it.
 void Replica::State::pursue_installs(Turn& turn) {
   const std::vector<NodeId> awaiting = raft.peers_awaiting_snapshot();
@@ -292,7 +300,9 @@ void Replica::State::pursue_installs(Turn& turn) {
   }
   for (auto sending = outgoing.begin(); sending != outgoing.end();) {
     const NodeId& peer = sending->first;
-    if (std::ranges::find(awaiting, peer) == awaiting.end()) {
+    const std::optional<History::Reader>& reader = sending->second.history;
+    const bool lost_history = reader && !values.history().needed_by(*reader);  // starts again below
+    if (lost_history || std::ranges::find(awaiting, peer) == awaiting.end()) {
       values.close_view(peer);  // it is there, or removed (catalogue S12), or not ours any more
       sending = outgoing.erase(sending);
     } else {
@@ -305,9 +315,7 @@ void Replica::State::pursue_installs(Turn& turn) {
       sending.transfer = ++transfers_made;
       sending.head = snapshot_head();
       sending.records = records_of(values, sessions);
-      if (const History* history = values.history()) {
-        sending.history = history->read_from_here(sending.head.counting->revision);
-      }
+      sending.history = values.history().read_from_here(sending.head.revisions.revision);
       values.open_view(peer);
       sending.under_way = {.transfer = sending.transfer,
                            .part = 0,
@@ -324,7 +332,7 @@ void Replica::State::pursue_installs(Turn& turn) {
 }
 
 // Records first: a session keeps no old version of itself, so they take memory until they are sent.
-// Then the history, which is compacted meanwhile.
+// Then the history, which is retained until it has been read.
 void Replica::State::fill_part(const NodeId& peer, Outgoing& sending) {
   const std::uint64_t bytes_max = options.snapshot_part_bytes_max;
   sending.under_way.records.clear();
@@ -342,7 +350,7 @@ void Replica::State::fill_part(const NodeId& peer, Outgoing& sending) {
   sending.records = {};
   sending.records_taken = 0;
   while (sending.history && bytes < bytes_max) {
-    std::optional<History::Page> page = values.history()->read(*sending.history);
+    std::optional<History::Page> page = values.history().read(*sending.history);
     if (!page) {
       sending.history.reset();
       break;
@@ -357,9 +365,6 @@ void Replica::State::fill_part(const NodeId& peer, Outgoing& sending) {
     sending.under_way.cells.push_back({key, std::move(*version)});
   }
   if (values.view_is_read(peer)) {
-    if (std::optional<Counting>& counting = sending.head.counting) {
-      counting->compacted = std::min(values.counting()->compacted, counting->revision);
-    }
     sending.under_way.head = sending.head;
   }
 }

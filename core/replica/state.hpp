@@ -48,8 +48,8 @@ struct Incoming {
     return load_record({sessions, pages, leases}, record.name, record.bytes);
   }
 
-  bool continue_history(const Counting& counting) {
-    return values.continue_history(counting, std::move(pages), std::move(leases));
+  bool continue_history(const Revisions& revisions) {
+    return values.continue_history(revisions, std::move(pages), std::move(leases));
   }
 
   bool belongs_to(Term of, std::uint64_t which) const { return term == of && transfer == which; }
@@ -74,7 +74,7 @@ struct Outgoing {
   // Encoded at once, as they are when it begins; sessions_max bounds them.
   std::vector<Record> records;
   std::size_t records_taken = 0;           // into parts
-  std::optional<History::Reader> history;  // nothing: there is none, or it is on its way
+  std::optional<History::Reader> history;  // nullopt once all of it has been read
   InstallRequest under_way;                // sent again until it is answered
   Instant sent;
 };
@@ -120,6 +120,9 @@ struct Replica::State {
   // apply.cpp
   void apply_committed(Turn& turn);
   Outcome carry_out(const Entry& entry);
+  void answer_proposed(Turn& turn, const Entry& entry, const Outcome& outcome);
+  Refused refusal_of_flaw(Flaw flaw) const;
+  static Refused stale_auth_refusal();
   Outcome carry_out_in_session(const Entry& entry);
   Outcome repeat(const KeyTransaction& transaction, const Sessions::Repeated& repeated) const;
   Outcome carry_out_fresh(const Entry& entry, const SessionKey* session);
@@ -144,6 +147,8 @@ struct Replica::State {
   std::optional<Refused> refusal_of_pair(const KeyValue& pair) const;
   std::optional<Refused> refusal_of_transaction(const KeyTransaction& it) const;
   std::optional<Refused> refusal_of_operation(const Operation& operation) const;
+  std::optional<Refused> refusal_of_guard(const WaitingRequest& request) const;
+  void answer_applied(Turn& turn);
   Outcome outcome_at_deadline(const WaitingRequest& request) const;
 
   // records.cpp
@@ -171,29 +176,33 @@ struct Replica::State {
   void fill_part(const NodeId& peer, Outgoing& sending);
   void send_part(Turn& turn, const NodeId& peer, Outgoing& sending);
   std::optional<Index> needed_by_followers(Instant now);
+  Revision history_needed_by_followers(Instant now) const;
 
   // history.cpp
-  bool may_count(Turn& turn, Ticket ticket);
   void propose_transaction(Turn& turn, Ticket ticket, const TransactionRequest& it);
-  void propose_compaction(Turn& turn, Ticket ticket, const CompactRequest& it);
-  Counting counted_so_far() const;
+  // Both leave the revision out of the message if it is 0.
+  Refused compacted_refusal(Revision revision) const;
+  Refused future_refusal(Revision revision) const;
   Outcome read_list(const ListRequest& list) const;
   std::uint64_t history_percent() const;
+  Revision history_needed_from(Instant now);
   void pursue_compaction(Turn& turn);
 
   // watches.cpp
   void watch(Turn& turn, Ticket ticket);
-  void watch_from(Turn& turn, Ticket ticket, Revision from);
-  void await_keys(Ticket ticket, Revision next);
+  void watch_from(Turn& turn, Ticket ticket, Revision from, Revision oldest);
+  void answer_watch(Turn& turn, Ticket ticket, KeyEvents batch);
+  Revision next_revision_of(Ticket watch) const;
   void pursue_watches(Turn& turn);
-  Outcome outcome_of_watch(const Turn& turn, Ticket ticket) const;
-  void begin_history(Turn& turn);
+  static Refused no_leader_refusal();
+  void update_leader_status(Turn& turn);
 
   // leases.cpp
+  void advance_lease_clock(Instant now);
   void pursue_leases(Turn& turn);
-  void time_leases(const Turn& turn, const Decision& decision);
-  Outcome renew_lease(const Turn& turn, LeaseId id);
-  Outcome report_leases(const Turn& turn, LeaseId id) const;
+  void renew_lease(Turn& turn, Ticket ticket, LeaseId id);
+  Outcome outcome_of_renewal(LeaseId id) const;
+  Outcome report_leases(LeaseId id) const;
 
   // members.cpp
   void pursue_changes(Turn& turn);
@@ -213,6 +222,7 @@ struct Replica::State {
   StatusReport status_report(Instant now) const;
 
   Identity identity;
+  Digest cluster_hash = digest_of(identity.cluster.text);
   Options options;
   Term recovered_term;  // what was forwarded to it up to then is not remembered
   EventRecorder recorder;
@@ -238,12 +248,13 @@ struct Replica::State {
   std::optional<Index> compaction;  // under way
   RevisionTimes revision_times;
 
-  LeaseTimes lease_times;
-  Term leases_timed_in;
+  Lessor lessor{options};
 
   Watches watches;
   Revision watched;  // what happened up to here has been told to those who wait
-  Instant with_leader;
+  HistoryHold history_hold;
+  LeaderContact leader_status = LeaderContact::absent;
+  Instant leader_lost_due;  // when absent becomes lost
 
   PendingRequests waiting;
   ForwardedRequests forwarded;

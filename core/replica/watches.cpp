@@ -77,117 +77,110 @@ void Watches::find(std::string_view key, std::set<Ticket>& concerned) const {
   }
 }
 
-// ---- what a replica does for them ----
+void HistoryHold::hold(Revision from, Instant now) {
+  oldest(now);
+  current_ = std::min(current_, from);
+}
+
+// A period ends at the first call after its time, so a pause of the process uses up only one
+// period.
+Revision HistoryHold::oldest(Instant now) {
+  if (now - period_began_ >= period) {
+    period_began_ = now;
+    previous_ = std::exchange(current_, none);
+  }
+  return std::min(current_, previous_);
+}
+
+// ---- how the replica serves watches ----
 
 void Replica::State::watch(Turn& turn, Ticket ticket) {
-  if (!values.counting() && !raft.all_speak(wire_version_with_history)) {
-    answer(turn,
-           ticket,
-           Refused{ErrorCode::conflict,
-                   "a watch needs a newer graftd on every member; one of them runs an older one, "
-                   "or was not met yet"});
-    return;
-  }
-  const Revision from = std::get<WatchRequest>(waiting.at(ticket).request).from;
-  if (values.counting()) {
-    watch_from(turn, ticket, from);
-  } else {
-    begin_history(turn);
-    await_keys(ticket, from);
-  }
+  const auto& request = std::get<WatchRequest>(waiting.at(ticket).request);
+  const History& history = values.history();
+  watch_from(
+      turn, ticket, request.from, request.continues ? history.retained() : history.compacted());
 }
 
-void Replica::State::watch_from(Turn& turn, Ticket ticket, Revision from) {
-  const auto& watch = std::get<WatchRequest>(waiting.at(ticket).request);
-  const Counting counting = *values.counting();
-  KeyEvents told{.events = {}, .next = from == Revision{} ? counting.revision.next() : from};
-  const bool is_oldest = watch.with_compacted && told.next == counting.compacted;
-  if (told.next <= counting.compacted && !is_oldest) {
-    answer(turn,
-           ticket,
-           Refused{ErrorCode::compacted,
-                   "what happened at revision " + std::to_string(from.value) +
-                       " is forgotten; the oldest that is known is " +
-                       std::to_string(counting.compacted.value + 1)});
-    return;
+// `oldest` is the first revision that this watch may read.
+void Replica::State::watch_from(Turn& turn, Ticket ticket, Revision from, Revision oldest) {
+  const auto& request = std::get<WatchRequest>(waiting.at(ticket).request);
+  const Revision current = values.revisions().revision;
+  KeyEvents batch{.events = {}, .next = from == Revision{} ? current.next() : from};
+  if (batch.next < oldest) {
+    return answer(turn, ticket, compacted_refusal(from));
   }
-  std::vector<KeyEvent> oldest;
-  if (is_oldest) {
-    oldest = values.put_by_compacted(watch.keys);
-    told.next = told.next.next();
+  if (batch.next <= current) {
+    batch = values.events_of(request.keys, batch.next, request.with_before);
   }
-  if (told.next <= counting.revision) {
-    told = values.events_of(watch.keys, told.next, watch.with_before);
+  const bool is_cut = batch.next <= current;
+  if (!batch.events.empty() || is_cut || from == Revision{} || request.at_once) {
+    return answer_watch(turn, ticket, std::move(batch));
   }
-  told.events.insert(told.events.begin(), oldest.begin(), oldest.end());
-  const bool is_cut = told.next <= counting.revision;
-  if (!told.events.empty() || is_cut || from == Revision{} || watch.at_once) {
-    answer(turn, ticket, Watched{std::move(told)});
-  } else {
-    await_keys(ticket, told.next);
+  if (request.require_leader && leader_status == LeaderContact::lost) {
+    return answer(turn, ticket, no_leader_refusal());
   }
-}
-
-void Replica::State::await_keys(Ticket ticket, Revision next) {
   if (watches.empty()) {
-    const std::optional<Counting> counting = values.counting();
-    watched = counting ? counting->revision : Revision{};
+    watched = current;
   }
-  watches.add(ticket, std::get<WatchRequest>(waiting.at(ticket).request).keys, next);
+  watches.add(ticket, request.keys, batch.next);
   waiting.move_to(ticket, phase::Watching{});
 }
 
-// Those who wait have seen all up to `watched`, unless the state was replaced by a later one.
+void Replica::State::answer_watch(Turn& turn, Ticket ticket, KeyEvents batch) {
+  history_hold.hold(batch.events.empty() ? batch.next : batch.events.front().at, turn.now.mono);
+  answer(turn, ticket, Watched{std::move(batch)});
+}
+
+// A waiting watch has no events up to `watched`, however long ago it asked.
+Revision Replica::State::next_revision_of(Ticket watch) const {
+  return std::max(watches.next(watch), watched.next());
+}
+
+// Must run before compacted history is discarded. The history then lacks revisions after `watched`
+// only if the state was replaced by a snapshot or the revision was bumped.
 void Replica::State::pursue_watches(Turn& turn) {
-  const std::optional<Counting> counting = values.counting();
-  if (watches.empty() || !counting || watched == counting->revision) {
+  const Revision current = values.revisions().revision;
+  if (watches.empty() || watched == current) {
     return;
   }
+  const History& history = values.history();
+  const Revision first = watched.next();
   std::set<Ticket> concerned;
-  if (watched < counting->compacted) {
+  if (first < history.retained()) {
     concerned = watches.all();
   } else {
-    const std::deque<KeyChange>& changes = values.history()->changes();
-    for (std::size_t i = values.history()->place_of(watched.next()); i < changes.size(); ++i) {
-      watches.find(changes[i].key, concerned);
+    for (std::size_t i = history.place_of(first); i < history.size(); ++i) {
+      watches.find(history.changes()[i].key, concerned);
     }
   }
-  watched = counting->revision;
+  watched = current;
   for (const Ticket ticket : concerned) {
-    const Revision next = watches.next(ticket);
+    const Revision next = std::max(watches.next(ticket), first);
     watches.remove(ticket);
     waiting.move_to(ticket, phase::Queued{});
-    watch_from(turn, ticket, next);
+    watch_from(turn, ticket, next, history.retained());
   }
 }
 
-// So that the client knows how far it has seen all, and that this server is alive; or that it has
-// nothing to tell, because it hears no more of what others decide.
-Outcome Replica::State::outcome_of_watch(const Turn& turn, Ticket ticket) const {
-  constexpr int patience = 10;  // election timeouts
-  if (turn.now.mono - with_leader > patience * options.election_timeout) {
-    return Refused{ErrorCode::no_quorum,
-                   "this server has heard of no leader for a while, so it does not know what "
-                   "happens; watch at another one"};
-  }
-  if (!values.counting()) {
-    return Refused{ErrorCode::unavailable, "the store did not begin to count its writes in time"};
-  }
-  return Watched{{.events = {}, .next = std::max(watches.next(ticket), watched.next())}};
+Refused Replica::State::no_leader_refusal() {
+  return {ErrorCode::no_quorum,
+          "this member has had no leader for three election timeouts and may be missing writes; "
+          "continue the watch on another member"};
 }
 
-// By a log entry of the leader, which any server may ask for.
-void Replica::State::begin_history(Turn& turn) {
-  if (raft.leads()) {
-    const bool is_under_way = compaction && *compaction > applied;
-    if (!is_under_way && !raft.transferring()) {
-      compaction = raft.propose(turn, encode_command(CompactHistory{}), "").index;
+void Replica::State::update_leader_status(Turn& turn) {
+  if (raft.has_leader(turn.now.mono)) {
+    leader_status = LeaderContact::present;
+  } else if (leader_status == LeaderContact::present) {
+    leader_status = LeaderContact::absent;
+    leader_lost_due = turn.now.mono + 3 * options.election_timeout;
+  } else if (leader_status == LeaderContact::absent && turn.now.mono >= leader_lost_due) {
+    leader_status = LeaderContact::lost;
+    for (const Ticket ticket : watches.all()) {
+      if (std::get<WatchRequest>(waiting.at(ticket).request).require_leader) {
+        answer(turn, ticket, no_leader_refusal());
+      }
     }
-  } else if (stand.leader) {
-    Message message = raft.make_message(
-        turn, *stand.leader, ForwardRequest{TransactionRequest{}, options.election_timeout});
-    raft.record_send(turn, message);
-    turn.out.early.push_back(std::move(message));
   }
 }
 

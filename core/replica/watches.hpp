@@ -50,4 +50,22 @@ class Watches {
   std::set<Ticket> others_;
 };
 
+// Keeps compacted history in memory for watches that have just been answered and are about to ask
+// for more. Without it, a compaction between two polls would cancel a watch that is keeping up.
+class HistoryHold {
+ public:
+  // Holds the history from this revision on for one to two seconds.
+  void hold(Revision from, Instant now);
+  // Returns the oldest revision that is held; json_safe_limit if none is.
+  Revision oldest(Instant now);
+
+ private:
+  static constexpr Duration period = std::chrono::seconds(1);
+  static constexpr Revision none{json_safe_limit};
+
+  Instant period_began_;
+  Revision current_ = none;
+  Revision previous_ = none;
+};
+
 }  // namespace graftd

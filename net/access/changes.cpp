@@ -20,11 +20,11 @@ TakeAdmission unless_refused(const Errand& errand, std::function<void()> go_on) 
 
 // Else whoever came first could make a cluster their own, and secrets would travel as they are.
 Admission refusal_of_change(Visit& visit, const Roster& before, const Roster& after) {
-  if (!before.closed && !visit.is_certified()) {
+  if (!before.closed && !visit.has_client_certificate()) {
     return visit.refuse({ErrorCode::conflict,
-                         "the first users, roles and tokens are made by somebody who shows a "
-                         "certificate; `graftd cert new` makes them, and -certs gives them to "
-                         "nodes and clients"});
+                         "until authentication is enabled, changing users, roles and tokens "
+                         "requires a client certificate; `graftd cert new -client NAME` makes one, "
+                         "and -certs gives certificates to nodes and clients"});
   }
   return lockout_of(before, after, visit.user());
 }

@@ -13,6 +13,22 @@ Refused crowded() {
   return {ErrorCode::busy, "too many tokens and passwords wait to be tried; try again later"};
 }
 
+// The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
+// and are not issued again after a restore.
+void draw_lease_id(Request& request) {
+  auto* wrapped = std::get_if<TransactionRequest>(&request);
+  if (wrapped == nullptr) {
+    return;
+  }
+  KeyTransaction& transaction = wrapped->transaction;
+  const auto grants = [](const std::vector<Operation>& operations) {
+    return !operations.empty() && std::holds_alternative<GrantLease>(operations.front());
+  };
+  if (grants(transaction.then) || grants(transaction.otherwise)) {
+    transaction.new_lease_id = {1 + secure_random_number() % (json_safe_limit - 1)};
+  }
+}
+
 }  // namespace
 
 const RosterInForce& Gate::in_force() {
@@ -33,6 +49,7 @@ void Gate::ask(Visit* visit, Request&& request, Instant deadline, AskedBy&& by, 
   if (!reaches_roster && !keep_off_roster(request)) {
     return answer({ErrorCode::bad_request, "a key has at least one character"}, std::move(done));
   }
+  draw_lease_id(request);
   if (visit == nullptr) {
     return outlets_.ask(std::move(request), deadline, std::move(by), std::move(done));
   }
@@ -44,19 +61,8 @@ void Gate::answer(Refused refusal, TakeAnswer done) {
       [refusal = std::move(refusal), done = std::move(done)] { done({.outcome = refusal}); });
 }
 
-bool Gate::is_confirmed() {
-  const Instant now = outlets_.now();
-  if (!confirmed_ || now - *confirmed_ >= confirmed_for) {
-    return false;
-  }
-  if (now - *confirmed_ >= confirmed_for / 2 && !std::exchange(is_confirming_, true)) {
-    confirm(now + confirmed_for, [this](const Admission& /*failure*/) { is_confirming_ = false; });
-  }
-  return true;
-}
-
 void Gate::confirm(Instant deadline, TakeAdmission done) {
-  auto take = [this, asked = outlets_.now(), done = std::move(done)](const Answer& answer) {
+  auto take = [this, done = std::move(done)](const Answer& answer) {
     if (const auto* found = std::get_if<Found>(&answer.outcome)) {
       warden_.adopt(found->revision, found->value);
     } else if (const auto* refused = std::get_if<Refused>(&answer.outcome)) {
@@ -65,7 +71,6 @@ void Gate::confirm(Instant deadline, TakeAdmission done) {
       return done(Refused{ErrorCode::no_quorum, "no leader has told in time who may do what"});
     }
     warden_.note_caught_up();
-    confirmed_ = std::max(asked, confirmed_.value_or(asked));
     done(std::nullopt);
   };
   outlets_.ask(GetRequest{std::string(roster_key)}, deadline, {}, std::move(take));
@@ -76,10 +81,11 @@ void Gate::search(TakeAdmission done) {
     return done(crowded());
   }
   ++searches_;
-  confirm(outlets_.now() + confirmed_for, [this, done = std::move(done)](const Admission& failure) {
-    --searches_;
-    done(failure);
-  });
+  confirm(outlets_.now() + search_timeout,
+          [this, done = std::move(done)](const Admission& failure) {
+            --searches_;
+            done(failure);
+          });
 }
 
 std::optional<bool> Gate::knows_secret(std::string_view secret, const std::string& hash) const {

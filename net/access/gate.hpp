@@ -18,8 +18,9 @@ class Visit;
 
 // Of a request that a client sent.
 struct AskedBy {
-  std::string trace;  // its own id of the operation
-  Instant began{};    // when the first byte was there; 0: now
+  std::string trace;                 // its own id of the operation
+  Instant began{};                   // when the first byte was there; 0: now
+  std::optional<AuthGuard> guard{};  // set by the visit
 };
 
 using TakeAnswer = std::function<void(const Answer&)>;
@@ -46,9 +47,8 @@ struct NewToken {
 // outlives the work of its warden.
 class Gate {
  public:
-  // A node that was cut off, or has just started, may not know of the last roster. So nothing goes
-  // to the leader unless the roster was read there, and not longer ago than this.
-  static constexpr Duration confirmed_for = std::chrono::seconds(1);
+  // How long search() waits for the leader.
+  static constexpr Duration search_timeout = std::chrono::seconds(1);
   // Unknown tokens that are looked for at the leader at once. More are told to come again.
   static constexpr std::size_t searches_max = 256;
 
@@ -78,9 +78,6 @@ class Gate {
 
   // ---- whether the roster is the last one ----
 
-  // It sees to it that this stays so while it is asked.
-  bool is_confirmed();
-
   // Reads it by the leader; or tells why that cannot be.
   void confirm(Instant deadline, TakeAdmission done);
   // The same for somebody who is not known, and may be in a roster that is on its way here.
@@ -109,8 +106,6 @@ class Gate {
   Warden& warden_;
   const GateOutlets outlets_;
   std::shared_ptr<const RosterInForce> in_force_;
-  std::optional<Instant> confirmed_;
-  bool is_confirming_ = false;
   std::size_t searches_ = 0;
 
   std::map<std::string, std::string> secrets_;  // of the roster's tokens, by their hashes

@@ -108,6 +108,11 @@ bool Visit::may_be_outdated() {
          !(is_certified() && need_ == Need::observe);
 }
 
+// A permission that was just granted may not have been applied on this member yet.
+bool Visit::refreshes_before(const Refused& denial) {
+  return denial.code == ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
+}
+
 void Visit::try_token(const TakeAdmission& done) {
   const AccessToken* token = find_token();
   if (token == nullptr || gate_.knows_secret(secret_, token->secret_hash).has_value()) {
@@ -128,6 +133,11 @@ void Visit::conclude(const TakeAdmission& done) {
     user_ = visitor_.certified->name;
   }
   if (Admission refusal = judge()) {
+    if (refreshes_before(*refusal)) {
+      return gate_.search([self = shared_from_this(), done](const Admission& /*failure*/) {
+        self->conclude(done);
+      });
+    }
     return done(refuse(*std::move(refusal)));
   }
   if (is_administrative(need_) && !gate_.stands_open()) {
@@ -157,12 +167,10 @@ Admission Visit::judge() {
     return std::nullopt;
   }
   if (!gate_.in_force().roster.closed) {
-    const bool wants_certificate =
-        is_administrative(need_) && gate_.warden().encryption() == Encryption::required;
-    if (wants_certificate && !is_certified()) {
+    if (gate_.warden().encryption() == Encryption::required && !is_certified()) {
       return Refused{ErrorCode::unauthenticated,
-                     "until this cluster has an administrator, that is for those who show a "
-                     "certificate: -certs DIR/admin"};
+                     "authentication is not enabled, so this node accepts only clients with a "
+                     "certificate; give -certs DIR/admin"};
     }
     return std::nullopt;
   }
@@ -196,25 +204,6 @@ Admission Visit::judge_user(const RosterInForce& in_force) const {
 
 // ---- the keys that it reaches ----
 
-void Visit::ask(Asking&& asking) {
-  if (gate_.stands_open() || is_member() || !goes_to_leader(asking.request) ||
-      gate_.is_confirmed()) {
-    return judge_request(std::move(asking));
-  }
-  const Instant deadline = asking.deadline;
-  // The roster that comes may be the first that has its token.
-  auto identified = [self = shared_from_this(),
-                     asking = std::move(asking)](const Admission& refusal) mutable {
-    refusal ? asking.done(answer_with(*refusal)) : self->judge_request(std::move(asking));
-  };
-  gate_.confirm(deadline,
-                [self = shared_from_this(),
-                 next = TakeAdmission(std::move(identified))](const Admission& failure) {
-                  const bool is_new = self->has_token() && self->user_.empty();
-                  is_new && !failure ? self->try_token(next) : next(failure);
-                });
-}
-
 // Null: it may reach all keys. Good until the gate is asked for its roster again.
 const Rights* Visit::limited_rights() {
   static const Rights none;
@@ -231,7 +220,7 @@ Admission Visit::judge_keys(const KeyReach& reach) {
   return trespass ? may_not(user_, *trespass) : refusal;
 }
 
-void Visit::judge_request(Asking&& asking) {
+void Visit::ask(Asking&& asking) {
   const auto* join = std::get_if<JoinRequest>(&asking.request);
   if (join != nullptr && is_member() && join->id.text != user_) {
     return gate_.answer(
@@ -239,8 +228,17 @@ void Visit::judge_request(Asking&& asking) {
                 "the certificate is that of " + user_ + ", so it cannot join as " + join->id.text}),
         std::move(asking.done));
   }
+  // Read first: another thread may install a newer roster at any time, and the guard must not claim
+  // it.
+  asking.judged_by = gate_.in_force().revision;
   KeyReach reach = reach_of(asking.request);
   if (Admission refusal = judge_keys(reach)) {
+    if (goes_to_leader(asking.request) && refreshes_before(*refusal)) {
+      return gate_.search([self = shared_from_this(),
+                           asking = std::move(asking)](const Admission& /*failure*/) mutable {
+        self->ask(std::move(asking));
+      });
+    }
     return gate_.answer(refuse(*std::move(refusal)), std::move(asking.done));
   }
   // Sessions are few and common to all, and what only reads may be carried out twice.
@@ -254,50 +252,70 @@ void Visit::judge_request(Asking&& asking) {
       audit("asks to " + act);
     }
   }
-  judge_leases(std::move(asking), std::move(reach));
+  pass_on(std::move(asking), std::move(reach));
 }
 
-// One after the other. The refusal names no key: what a lease holds is not for everybody to know.
-void Visit::judge_leases(Asking&& asking, KeyReach reach) {
-  if (reach.leases.empty() || limited_rights() == nullptr) {
-    return pass_on(std::move(asking));
+AuthGuard Visit::guard_for(const KeyReach& reach, Revision judged_by) {
+  AuthGuard guard{.auth_revision = judged_by};
+  if (const Rights* rights = reach.leases.empty() ? nullptr : limited_rights()) {
+    guard.lease_keys.emplace();
+    for (const KeyGrant& grant : rights->grants) {
+      if (reach.shows_leases ? grant.read : grant.write) {
+        guard.lease_keys->push_back(grant.keys);
+      }
+    }
   }
-  const LeaseId lease = reach.leases.extract(reach.leases.begin()).value();
+  return guard;
+}
+
+// The request is copied, because it has to be sent again if its guard turns out stale.
+void Visit::pass_on(Asking&& asking, KeyReach reach) {
+  AskedBy by = asking.by;
+  if (!is_member()) {
+    by.guard = guard_for(reach, asking.judged_by);
+  }
+  Request request = asking.request;
   const Instant deadline = asking.deadline;
-  auto go_on = [self = shared_from_this(), asking = std::move(asking), reach = std::move(reach)](
-                   const Answer& answer) mutable {
-    const auto* report = std::get_if<LeasesReport>(&answer.outcome);
-    if (report == nullptr && !std::holds_alternative<Missing>(answer.outcome)) {
-      return asking.done(answer);
-    }
-    const Rights* rights = self->limited_rights();
-    const auto is_own = [&](const LeaseReport& one) {
-      return std::ranges::all_of(one.keys, [&](const std::string& key) {
-        return (reach.shows_leases ? may_read : may_write)(*rights, only(key));
-      });
-    };
-    if (report != nullptr && rights != nullptr && !std::ranges::all_of(report->leases, is_own)) {
-      return asking.done(
-          answer_with(self->refuse(may_not(self->user_, "reach all keys of that lease"))));
-    }
-    reach.shows_leases ? asking.done(answer)
-                       : self->judge_leases(std::move(asking), std::move(reach));
-  };
-  gate_.outlets().ask(LeasesRequest{.lease = lease}, deadline, {}, std::move(go_on));
+  gate_.outlets().ask(
+      std::move(request),
+      deadline,
+      std::move(by),
+      [self = shared_from_this(), asking = std::move(asking), reach = std::move(reach)](
+          const Answer& answer) mutable { self->take_answer(std::move(asking), reach, answer); });
 }
 
-// A watch waits for long: what it is told has to be allowed still.
-void Visit::pass_on(Asking&& asking) {
-  if (std::holds_alternative<WatchRequest>(asking.request)) {
-    asking.done = [self = shared_from_this(),
-                   reach = reach_of(asking.request),
-                   done = std::move(asking.done)](const Answer& answer) {
-      const Admission refusal = self->judge_keys(reach);
-      refusal ? done(answer_with(self->refuse(*refusal))) : done(answer);
-    };
+void Visit::take_answer(Asking&& asking, const KeyReach& reach, const Answer& answer) {
+  const auto* refused = std::get_if<Refused>(&answer.outcome);
+  if (refused != nullptr && refused->code == ErrorCode::auth_changed &&
+      gate_.outlets().now() < asking.deadline) {
+    return ask_again(std::move(asking));
   }
-  gate_.outlets().ask(
-      std::move(asking.request), asking.deadline, std::move(asking.by), std::move(asking.done));
+  if (refused != nullptr && refused->code == ErrorCode::forbidden) {
+    refuse(*refused);  // for the audit log
+  }
+  // A watch waits for a long time, and its events must still be allowed.
+  const bool is_watch = std::holds_alternative<WatchRequest>(asking.request);
+  if (const Admission refusal = is_watch ? judge_keys(reach) : std::nullopt) {
+    Answer denial = answer;
+    denial.outcome = refuse(*refusal);
+    return asking.done(denial);
+  }
+  asking.done(answer);
+}
+
+// The new roster may be the first that has the caller's token.
+void Visit::ask_again(Asking&& asking) {
+  const Instant deadline = asking.deadline;
+  const bool is_current = gate_.in_force().revision > asking.judged_by;
+  TakeAdmission next = [self = shared_from_this(),
+                        asking = std::move(asking)](const Admission& refusal) mutable {
+    refusal ? asking.done(answer_with(*refusal)) : self->ask(std::move(asking));
+  };
+  auto identify = [self = shared_from_this(), next = std::move(next)](const Admission& failure) {
+    const bool is_unidentified = self->has_token() && self->user_.empty();
+    is_unidentified && !failure ? self->try_token(next) : next(failure);
+  };
+  is_current ? identify(std::nullopt) : gate_.confirm(deadline, std::move(identify));
 }
 
 // ---- what becomes of it ----

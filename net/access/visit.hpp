@@ -23,9 +23,13 @@ struct Visitor {
 // twice: admit() by what its route needs, and Gate::ask() by the keys that it reaches. Both
 // protocols come through here, so a right means the same in each.
 //
-// A token says who calls; without one the name in the certificate does. Until the roster is closed
-// everybody may do everything, except that a node which requires TLS is administered only by those
-// who show a certificate.
+// A token identifies the caller; without one, the name in the certificate does. Until the roster is
+// closed, a node that requires TLS serves only callers with a certificate, and other nodes serve
+// anyone.
+//
+// This member's roster may be out of date. An allowed request therefore carries an AuthGuard, and
+// is authorized again if the guard turns out stale. Before a known user is denied, the roster is
+// read from the leader once.
 //
 // On the thread of its gate, owned by a shared_ptr.
 class Visit : public std::enable_shared_from_this<Visit> {
@@ -51,6 +55,11 @@ class Visit : public std::enable_shared_from_this<Visit> {
 
   bool is_certified() const { return visitor_.certified != nullptr; }
 
+  // Returns true for a certificate that was issued to a client, not to a member or to vizor.
+  bool has_client_certificate() const {
+    return is_certified() && !visitor_.certified->member && !visitor_.certified->server;
+  }
+
   // Empty: not known, or none.
   const std::string& user() const { return user_; }
 
@@ -69,9 +78,11 @@ class Visit : public std::enable_shared_from_this<Visit> {
     Instant deadline;
     AskedBy by;
     TakeAnswer done;
+    Revision judged_by{};  // the revision of the roster that allowed it
   };
 
   bool may_be_outdated();
+  bool refreshes_before(const Refused& denial);
   void try_token(const TakeAdmission& done);
   void conclude(const TakeAdmission& done);
   const AccessToken* find_token();
@@ -81,9 +92,10 @@ class Visit : public std::enable_shared_from_this<Visit> {
   Admission judge_keys(const KeyReach& reach);
   void judge_again();
   void ask(Asking&& asking);
-  void judge_request(Asking&& asking);
-  void judge_leases(Asking&& asking, KeyReach reach);
-  void pass_on(Asking&& asking);
+  void ask_again(Asking&& asking);
+  AuthGuard guard_for(const KeyReach& reach, Revision judged_by);
+  void pass_on(Asking&& asking, KeyReach reach);
+  void take_answer(Asking&& asking, const KeyReach& reach, const Answer& answer);
 
   Gate& gate_;
   const Visitor visitor_;
@@ -92,6 +104,7 @@ class Visit : public std::enable_shared_from_this<Visit> {
   std::string token_id_;
   std::string_view secret_;  // in visitor_
   std::string user_;
+  bool has_refreshed_ = false;  // the roster was read from the leader before a denial
   std::function<void(const Refused&)> lost_;
 };
 

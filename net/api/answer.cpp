@@ -104,8 +104,8 @@ std::string status_json(const StatusReport& report, const ApiFacts& facts) {
       {"waiting", report.waiting},
       {"watches", report.watches},
       {"leases", report.leases},
-      {"revision", report.counting.value_or(Counting{}).revision.value},
-      {"compacted_revision", report.counting.value_or(Counting{}).compacted.value},
+      {"revision", report.revisions.revision.value},
+      {"compacted_revision", report.revisions.compacted.value},
       {"waiting_bytes", report.waiting_bytes},
       {"uncommitted_bytes", report.uncommitted_bytes},
       {"leader_changes", report.leader_changes},
@@ -259,6 +259,8 @@ ErrorShape shape_of(ErrorCode code) {
       return {404, "not_found", false};
     case ErrorCode::unauthenticated:
       return {401, "unauthenticated", false};
+    case ErrorCode::auth_changed:
+      return {503, "unavailable", true};
     case ErrorCode::forbidden:
       return {403, "forbidden", false};
   }
@@ -370,7 +372,9 @@ HttpResponse render_answer(const ApiTopic& topic, const Answer& answer, const Ap
           [&](const Unknown& unknown) { return render_unknown(unknown, answer); },
           [&](const Listed& listed) { return render_listed(topic, listed); },
           [&](const Decided& decided) { return render_decided(topic, decided); },
-          [&](const Watched& watched) { return begin_watched(topic, watched.told); },
+          [&](const Watched& watched) {
+            return begin_watched(topic, watched.told, answer.revisions.revision);
+          },
           [](const Renewed& renewed) { return render_renewed(renewed); },
           [&](const LeasesReport& report) { return render_leases(topic, report); },
       },

@@ -19,7 +19,7 @@ constexpr Duration patience_with_leader = std::chrono::seconds(2);
 
 // When a quarter of what it can afford is gone.
 bool BackupPace::allows_rest(const StatusReport& now) {
-  const std::uint64_t compacted = now.counting.value_or(Counting{}).compacted.value;
+  const std::uint64_t compacted = now.revisions.compacted.value;
   const std::uint64_t older = begin_.revision.value - begin_.compacted.value;
   if (now.history_percent >= history_percent_ + 25 ||
       compacted > begin_.compacted.value + older / 4) {
@@ -34,26 +34,16 @@ BackupPieces::BackupPieces(AskReplica ask, std::int64_t time_us) : ask_(std::mov
   head_.time_us = time_us;
 }
 
-// A watch makes the store count, if it does not yet, and is answered when this member knows.
+// The read through the leader brings this member up to date. Without a leader, this member's state
+// is the best backup that there is.
 void BackupPieces::begin(Begun done) {
   done_ = std::move(done);
-  WatchRequest watch{.keys = {}};
-  watch.at_once = true;
-  ask_for(watch, &BackupPieces::ask_leader);
-}
-
-// A follower tells of a write before it has applied it. Without a leader, what this member has is
-// the best backup that there is.
-void BackupPieces::ask_leader(const Watched& /*begun*/) {
   const ListRequest nothing{.keys = only(""), .extent = Extent::count};
   ask_(nothing, patience_with_leader, [self = shared_from_this()](const Answer& answer) {
-    const auto* listed = std::get_if<Listed>(&answer.outcome);
-    if (listed == nullptr || listed->revision <= answer.revision) {
-      return self->ask_for_cluster();
+    if (const auto* listed = std::get_if<Listed>(&answer.outcome)) {
+      self->at_least_ = listed->revision;
     }
-    self->at_least_ = listed->revision;
-    const WatchRequest last{.keys = {}, .from = listed->revision};
-    self->ask_(last, patience, [self](const Answer&) { self->ask_for_cluster(); });
+    self->ask_for(StatusRequest{}, &BackupPieces::ask_for_leases);
   });
 }
 
@@ -68,8 +58,6 @@ void BackupPieces::ask_for(Request request, void (BackupPieces::*go_on)(const Wa
     }
   });
 }
-
-void BackupPieces::ask_for_cluster() { ask_for(StatusRequest{}, &BackupPieces::ask_for_leases); }
 
 void BackupPieces::ask_for_leases(const StatusReport& status) {
   head_.cluster = status.cluster;
@@ -100,7 +88,8 @@ void BackupPieces::next(Take take) {
     if (status == nullptr || !self->pace_->allows_rest(*status)) {
       return self->read_piece(take);
     }
-    const WatchRequest nothing{.keys = {.from = "", .to = ""}, .from = answer.revision.next()};
+    const WatchRequest nothing{.keys = {.from = "", .to = ""},
+                               .from = answer.revisions.revision.next()};
     self->ask_(nothing, BackupPace::rest, [self, take](const Answer&) { self->read_piece(take); });
   });
 }
@@ -115,7 +104,8 @@ void BackupPieces::read_piece(Take take) {
          if (listed == nullptr) {
            return take(std::nullopt);
          }
-         self->others_write_ = std::exchange(self->seen_, answer.revision) != answer.revision;
+         self->others_write_ =
+             std::exchange(self->seen_, answer.revisions.revision) != answer.revisions.revision;
          const std::vector<Cell>& cells = listed->listing.cells;
          HttpPiece piece{.bytes = cells.empty() ? "" : self->writer_.add(cells)};
          self->piece_keys_ = std::clamp<std::uint64_t>(

@@ -27,14 +27,13 @@ class BackupPace {
   static constexpr Duration rests_max = std::chrono::seconds(60);
 
   explicit BackupPace(const StatusReport& at_begin)
-      : begin_(at_begin.counting.value_or(Counting{})),
-        history_percent_(at_begin.history_percent) {}
+      : begin_(at_begin.revisions), history_percent_(at_begin.history_percent) {}
 
   // Counts the rest. Once it has said no, it does so for good.
   bool allows_rest(const StatusReport& now);
 
  private:
-  Counting begin_;
+  Revisions begin_;
   std::uint64_t history_percent_;
   Duration rests_left_ = rests_max;
 };
@@ -60,8 +59,6 @@ class BackupPieces : public std::enable_shared_from_this<BackupPieces> {
  private:
   template <class Wanted>
   void ask_for(Request request, void (BackupPieces::*go_on)(const Wanted&));
-  void ask_leader(const Watched& begun);
-  void ask_for_cluster();
   void ask_for_leases(const StatusReport& status);
   void begin_with(const LeasesReport& report);
   void read_piece(Take take);

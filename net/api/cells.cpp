@@ -21,8 +21,8 @@ void append_cell(std::string& out, const Cell& cell, bool keys_only) {
     append_bytes(out, "value", version.value);
   }
   append_field(out, "revision", version.revision.value);
-  append_field(out, "created", created_of(version).value);
-  append_field(out, "version", number_of(version));
+  append_field(out, "created", version.counts.created.value);
+  append_field(out, "version", version.counts.version);
   if (version.counts.lease != LeaseId{}) {
     append_field(out, "lease", version.counts.lease.value);
   }

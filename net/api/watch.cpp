@@ -41,6 +41,11 @@ void append_message(std::string& out, const ApiForm& form, Revision revision, st
   out += data.empty() ? "\n" : "data: " + data + "\n\n";
 }
 
+// A watch from a future revision has not got further than the store.
+Revision progress_of(const KeyEvents& batch, Revision current) {
+  return std::min(batch.next.prev(), current);
+}
+
 }  // namespace
 
 Reading read_watch(const Asked& asked) {
@@ -52,6 +57,7 @@ Reading read_watch(const Asked& asked) {
   WatchRequest watch{.keys = key != nullptr ? only(*key)
                                             : beginning_with(prefix == nullptr ? "" : *prefix)};
   watch.at_once = true;
+  watch.require_leader = true;
   watch.with_before = find_parameter(asked, "before") != nullptr;
   if (const std::string* since = find_parameter(asked, "since");
       since != nullptr && !read_number(*since, watch.from.value)) {
@@ -63,7 +69,7 @@ Reading read_watch(const Asked& asked) {
     if (!read_number(*seen, revision.value, 0)) {
       return bad_request("Last-Event-ID is the revision that was seen last");
     }
-    watch.from = revision.next();
+    watch.from = std::max(watch.from, revision.next());
   }
   if (const std::string* mark = find_parameter(asked, "mark")) {
     const std::optional<Duration> between = parse_duration(*mark);
@@ -76,17 +82,18 @@ Reading read_watch(const Asked& asked) {
   return watch;
 }
 
-HttpResponse begin_watched(const ApiTopic& topic, const KeyEvents& told) {
+HttpResponse begin_watched(const ApiTopic& topic, const KeyEvents& told, Revision current) {
   HttpResponse response;
   response.route = topic.number;
   response.headers.emplace_back("Content-Type",
                                 topic.form.lines ? "application/x-ndjson" : "text/event-stream");
-  response.headers.emplace_back("X-Graftd-Revision", std::to_string(told.next.prev().value));
-  response.body = render_events(topic.form, told);
+  response.headers.emplace_back("X-Graftd-Revision",
+                                std::to_string(progress_of(told, current).value));
+  response.body = render_events(topic.form, told, current);
   return response;
 }
 
-std::string render_events(const ApiForm& form, const KeyEvents& told) {
+std::string render_events(const ApiForm& form, const KeyEvents& told, Revision current) {
   std::string out;
   auto event = told.events.begin();
   while (event != told.events.end()) {
@@ -99,7 +106,7 @@ std::string render_events(const ApiForm& form, const KeyEvents& told) {
     append_message(out, form, at, data + "]}");
   }
   if (told.events.empty()) {
-    append_message(out, form, told.next.prev(), "");
+    append_message(out, form, progress_of(told, current), "");
   }
   return out;
 }

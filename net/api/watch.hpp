@@ -21,8 +21,8 @@ namespace graftd {
 Reading read_watch(const Asked& asked);
 
 // The beginning of the answer; the rest is up to the caller.
-HttpResponse begin_watched(const ApiTopic& topic, const KeyEvents& told);
-std::string render_events(const ApiForm& form, const KeyEvents& told);
+HttpResponse begin_watched(const ApiTopic& topic, const KeyEvents& told, Revision current);
+std::string render_events(const ApiForm& form, const KeyEvents& told, Revision current);
 // Why it ends, as its last piece.
 std::string render_end(const ApiForm& form, const HttpResponse& error);
 

@@ -17,6 +17,20 @@ class AdmittedCall : public EtcdCall, public std::enable_shared_from_this<Admitt
   AdmittedCall(const EtcdMethod& method, std::shared_ptr<EtcdStore> store)
       : method_(method), store_(std::move(store)) {}
 
+  void end_without_leader() {
+    ended_ = etcd_error(GrpcCode::unavailable, "no leader");
+    go_on();
+  }
+
+  void bind_to_leader() {
+    on_leader_lost_ = std::make_shared<std::function<void()>>([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) {
+        self->end_without_leader();
+      }
+    });
+    store_->bind_to_leader(on_leader_lost_);
+  }
+
   void admit() {
     store_->visit()->admit([weak = weak_from_this()](const Admission& refusal) {
       if (const auto self = weak.lock()) {
@@ -109,20 +123,31 @@ class AdmittedCall : public EtcdCall, public std::enable_shared_from_this<Admitt
   bool has_heard_end_ = false;
   EtcdTake take_;
   std::optional<GrpcStatus> ended_;
+  std::shared_ptr<std::function<void()>> on_leader_lost_;
 };
 
 }  // namespace
 
 std::shared_ptr<EtcdCall> open_call(const EtcdMethod& method,
                                     const std::shared_ptr<EtcdStore>& store,
-                                    Visitor visitor) {
-  if (method.need == Need::keys && store->gate().stands_open()) {
+                                    Visitor visitor,
+                                    bool requires_leader) {
+  const bool is_rejected = requires_leader && !store->options().has_leader();
+  const bool is_bound = requires_leader && (method.streams || method.waits);
+  if (method.need == Need::keys && store->gate().stands_open() && !is_rejected && !is_bound) {
     return method.open(store);
   }
   const auto call = std::make_shared<AdmittedCall>(
       method,
       store->for_visit(std::make_shared<Visit>(
           store->gate(), std::move(visitor), method.need, std::string(method.name))));
+  if (is_rejected) {
+    call->end_without_leader();
+    return call;
+  }
+  if (is_bound) {
+    call->bind_to_leader();
+  }
   call->admit();
   return call;
 }

@@ -52,7 +52,7 @@ void with_status(EtcdStore& store, const EtcdReply<Told>& reply, Use use) {
                 return reply(status_of(answer.outcome));
               }
               Told told;
-              self->write_header(*told.mutable_header(), answer, self->newest(answer));
+              self->write_header(*told.mutable_header(), answer);
               use(told, *status);
               reply(std::move(told));
             });
@@ -69,16 +69,22 @@ void change_member(EtcdStore& store,
     if (!member) {
       return reply(etcd_error(GrpcCode::not_found, "member not found"));
     }
-    self->ask(change(*member), [self, reply](const Answer& changed) {
+    self->ask(change(*member), [self, reply, id](const Answer& changed) {
       if (!std::holds_alternative<Applied>(changed.outcome)) {
         return reply(status_of(changed.outcome));
       }
-      with_members(*self, reply, [reply](const auto& store_now, const Answer& it, const auto& now) {
-        Told told;
-        store_now->write_header(*told.mutable_header(), it, {});
-        write_members(*told.mutable_members(), now, store_now->options().scheme);
-        reply(std::move(told));
-      });
+      with_members(
+          *self, reply, [reply, id](const auto& store_now, const Answer& it, MembersReport now) {
+            // A member that has removed itself still has the old configuration.
+            std::erase_if(now.members, [id](const MemberReport& one) {
+              return std::is_same_v<Told, pb::MemberRemoveResponse> &&
+                     etcd_id_of(one.id.text) == id;
+            });
+            Told told;
+            store_now->write_header(*told.mutable_header(), it, Revision{});
+            write_members(*told.mutable_members(), now, store_now->options().scheme);
+            reply(std::move(told));
+          });
     });
   });
 }
@@ -91,7 +97,7 @@ void answer_members(EtcdStore& store,
   with_members(
       store, reply, [reply](const auto& self, const Answer& answer, const MembersReport& all) {
         pb::MemberListResponse told;
-        self->write_header(*told.mutable_header(), answer, {});
+        self->write_header(*told.mutable_header(), answer, Revision{});
         write_members(*told.mutable_members(), all, self->options().scheme);
         reply(std::move(told));
       });
@@ -157,14 +163,31 @@ void answer_hash(EtcdStore& store,
   });
 }
 
+// Only the current state can be hashed. Another revision is an error rather than the wrong hash.
 void answer_hash_kv(EtcdStore& store,
-                    const pb::HashKVRequest& /*asked*/,
+                    const pb::HashKVRequest& asked,
                     const EtcdReply<pb::HashKVResponse>& reply) {
-  with_status(store, reply, [](pb::HashKVResponse& told, const StatusReport& status) {
-    const Counting counting = status.counting.value_or(Counting{});
-    told.set_hash(static_cast<std::uint32_t>(status.state.value));
-    told.set_compact_revision(static_cast<std::int64_t>(counting.compacted.value));
-  });
+  const auto check_revision = [wanted = asked.revision(),
+                               reply](std::variant<pb::HashKVResponse, GrpcStatus> result) {
+    const auto* response = std::get_if<pb::HashKVResponse>(&result);
+    if (response == nullptr || wanted <= 0 || wanted == response->header().revision()) {
+      reply(std::move(result));
+    } else if (wanted > response->header().revision()) {
+      reply(status_of(Refused{ErrorCode::not_yet, ""}));
+    } else if (wanted <= response->compact_revision()) {
+      reply(status_of(Refused{ErrorCode::compacted, ""}));
+    } else {
+      reply(
+          GrpcStatus{GrpcCode::unimplemented,
+                     "graftd: HashKV supports only the current revision; leave the revision out"});
+    }
+  };
+  with_status<pb::HashKVResponse>(
+      store, check_revision, [](pb::HashKVResponse& response, const StatusReport& status) {
+        const auto compacted = static_cast<std::int64_t>(status.revisions.compacted.value);
+        response.set_hash(static_cast<std::uint32_t>(status.state.value));
+        response.set_compact_revision(compacted == 0 ? -1 : compacted);
+      });
 }
 
 void answer_move_leader(EtcdStore& store,
@@ -183,7 +206,7 @@ void answer_move_leader(EtcdStore& store,
             return reply(status_of(answer.outcome));
           }
           pb::MoveLeaderResponse told;
-          self->write_header(*told.mutable_header(), answer, self->newest(answer));
+          self->write_header(*told.mutable_header(), answer);
           reply(std::move(told));
         });
       });

@@ -123,7 +123,9 @@ void answer_etcd_request(const std::shared_ptr<EtcdStore>& store,
   if (const auto* flaw = std::get_if<std::string>(&documents)) {
     return respond(json_failure({GrpcCode::invalid_argument, *flaw}));
   }
-  const std::shared_ptr<EtcdCall> call = open_call(*method, store, visitor_of(request));
+  const std::string* has_leader = request.header("grpc-metadata-hasleader");
+  const std::shared_ptr<EtcdCall> call = open_call(
+      *method, store, visitor_of(request), has_leader != nullptr && *has_leader == "true");
   for (const std::string& document : std::get<std::vector<std::string>>(documents)) {
     const std::unique_ptr<ProtoMessage> message(method->request().New());
     const std::string flaw = read_json(document, *message);

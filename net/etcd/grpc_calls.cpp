@@ -76,16 +76,17 @@ GrpcStatus unknown_method(std::string_view name) {
 }  // namespace
 
 GrpcOpen answer_etcd_calls(std::shared_ptr<EtcdStore> store) {
-  return
-      [store = std::move(store)](const GrpcHead& head) -> std::variant<GrpcAnswerer, GrpcStatus> {
-        const EtcdMethod* method = find_etcd_method(head.method);
-        if (method == nullptr) {
-          return unknown_method(head.method);
-        }
-        auto call = open_call(*method, store, {head.remote, head.certified, head.authorization});
-        return GrpcAnswerer{std::make_unique<BinaryCall>(*method, std::move(call)),
-                            method->streams || method->waits};
-      };
+  return [store =
+              std::move(store)](const GrpcHead& head) -> std::variant<GrpcAnswerer, GrpcStatus> {
+    const EtcdMethod* method = find_etcd_method(head.method);
+    if (method == nullptr) {
+      return unknown_method(head.method);
+    }
+    auto call = open_call(
+        *method, store, {head.remote, head.certified, head.authorization}, head.requires_leader);
+    return GrpcAnswerer{std::make_unique<BinaryCall>(*method, std::move(call)),
+                        method->streams || method->waits};
+  };
 }
 
 }  // namespace graftd

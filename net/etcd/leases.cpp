@@ -78,7 +78,7 @@ class KeepAlive : public EtcdCall, public std::enable_shared_from_this<KeepAlive
       return std::exchange(take_, nullptr)(status_of(answer.outcome));
     }
     auto told = std::make_unique<pb::LeaseKeepAliveResponse>();
-    store_->write_header(*told->mutable_header(), answer, store_->newest(answer));
+    store_->write_header(*told->mutable_header(), answer);
     told->set_id(id);
     told->set_ttl(renewed != nullptr ? seconds_of(renewed->time) : 0);
     std::exchange(take_, nullptr)(std::move(told));
@@ -132,7 +132,7 @@ void answer_time_to_live(EtcdStore& store,
   const auto tell = [self = store.shared_from_this(), id = asked.id(), keys = asked.keys(), reply](
                         const Answer& answer, const LeasesReport* report) {
     pb::LeaseTimeToLiveResponse told;
-    self->write_header(*told.mutable_header(), answer, self->newest(answer));
+    self->write_header(*told.mutable_header(), answer);
     told.set_id(id);
     told.set_ttl(-1);
     if (report != nullptr) {
@@ -165,7 +165,7 @@ void answer_leases(EtcdStore& store,
       return reply(status_of(answer.outcome));
     }
     pb::LeaseLeasesResponse told;
-    self->write_header(*told.mutable_header(), answer, self->newest(answer));
+    self->write_header(*told.mutable_header(), answer);
     for (const LeaseReport& lease : report->leases) {
       told.add_leases()->set_id(id_of(lease.id));
     }

@@ -165,13 +165,11 @@ EtcdFlaw add_transaction(KeyTransaction& out,
 
 // A listing ends behind some megabytes, whatever was asked for.
 const Listing& EtcdResults::take_listing(std::uint64_t keys_max) {
-  static const Listing forgotten;
-  const auto* listing = std::get_if<Listing>(&decision_.results.at(next_++));
-  if (listing == nullptr ||
-      (listing->more && (keys_max == 0 || listing->cells.size() < keys_max))) {
+  const Listing& listing = take<Listing>();
+  if (listing.more && (keys_max == 0 || listing.cells.size() < keys_max)) {
     note_missing();
   }
-  return listing != nullptr ? *listing : forgotten;
+  return listing;
 }
 
 void write_result(pb::PutResponse& out, const pb::PutRequest& asked, EtcdResults& results) {

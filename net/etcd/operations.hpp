@@ -44,7 +44,7 @@ class EtcdResults {
 
   void note_missing() { is_whole_ = false; }
 
-  // False: some of what was read is missing, because it is too large or forgotten.
+  // False: some of what was read is missing, because it is too large.
   bool is_whole() const { return is_whole_; }
 
  private:

@@ -36,10 +36,15 @@ Comparison was_created(const std::string& key, std::uint64_t revision) {
           .number = revision};
 }
 
+bool is_compacted(const Outcome& outcome) {
+  const auto* refused = std::get_if<Refused>(&outcome);
+  return refused != nullptr && refused->code == ErrorCode::compacted;
+}
+
 // Null: there is none.
 const Cell* oldest_of(const std::vector<Cell>& cells) {
   const auto found = std::ranges::min_element(
-      cells, {}, [](const Cell& cell) { return created_of(cell.versioned); });
+      cells, {}, [](const Cell& cell) { return cell.versioned.counts.created; });
   return found == cells.end() ? nullptr : &*found;
 }
 
@@ -91,7 +96,8 @@ class Place : public std::enable_shared_from_this<Place> {
   Revision created;
 
  private:
-  // Goes on with the wanted outcome, and ends with any other.
+  // Goes on with the wanted outcome. After a compaction the queue is read again; any other outcome
+  // ends the wait.
   template <class Wanted, class GoOn>
   void ask(Request request, Duration patience, GoOn go_on) {
     store_->ask(
@@ -103,7 +109,7 @@ class Place : public std::enable_shared_from_this<Place> {
           if (const auto* wanted = std::get_if<Wanted>(&answer.outcome)) {
             return go_on(*self, answer, *wanted);
           }
-          self->end(status_of(answer.outcome));
+          is_compacted(answer.outcome) ? self->look() : self->end(status_of(answer.outcome));
         });
   }
 
@@ -126,8 +132,7 @@ class Place : public std::enable_shared_from_this<Place> {
           self.created =
               it.decision.held
                   ? it.revision
-                  : created_of(
-                        std::get<Listing>(it.decision.results.front()).cells.front().versioned);
+                  : std::get<Listing>(it.decision.results.front()).cells.front().versioned.counts.created;
           self.look();
         });
   }
@@ -145,9 +150,9 @@ class Place : public std::enable_shared_from_this<Place> {
     const Cell* before = nullptr;
     bool is_there = false;
     for (const Cell& cell : listed.listing.cells) {
-      const Revision made = created_of(cell.versioned);
-      is_there = is_there || cell.key == key;
-      if (made < created && (before == nullptr || made > created_of(before->versioned))) {
+      const Revision made = cell.versioned.counts.created;
+      is_there = is_there || (cell.key == key && made == created);
+      if (made < created && (before == nullptr || made > before->versioned.counts.created)) {
         before = &cell;
       }
     }
@@ -158,7 +163,7 @@ class Place : public std::enable_shared_from_this<Place> {
   }
 
   void await_end(const std::string& other, Revision from) {
-    ask<Watched>(WatchRequest{.keys = only(other), .from = from},
+    ask<Watched>(WatchRequest{.keys = only(other), .from = from, .continues = true},
                  between_looks,
                  [other](Place& self, const Answer&, const Watched& it) {
                    const bool is_gone = std::ranges::any_of(
@@ -215,7 +220,7 @@ class Waiting : public EtcdCall, public std::enable_shared_from_this<Waiting<Ask
     }
     const auto& answer = std::get<Answer>(how);
     Told told;
-    store_->write_header(*told.mutable_header(), answer, store_->newest(answer));
+    store_->write_header(*told.mutable_header(), answer, std::get<Listed>(answer.outcome).current);
     write_place(told, *place_);
     put_answer<Told>(out_, std::move(told));
   }
@@ -271,14 +276,18 @@ class Observer : public EtcdCall, public std::enable_shared_from_this<Observer> 
             return;
           }
           self->is_asking_ = false;
-          const auto* wanted = std::get_if<Wanted>(&answer.outcome);
-          wanted != nullptr ? go_on(*self, answer, *wanted)
-                            : self->out_.put(status_of(answer.outcome));
+          if (const auto* wanted = std::get_if<Wanted>(&answer.outcome)) {
+            return go_on(*self, answer, *wanted);
+          }
+          is_compacted(answer.outcome) ? self->look() : self->out_.put(status_of(answer.outcome));
         });
   }
 
-  void look() {
-    ask<Listed>(ListRequest{.keys = below(name_)},
+  // Reads the candidates as of revision `at`, so that no leader and no proclaimed value is skipped.
+  // This member has that revision, since its watch reported it. With 0 the current ones are read.
+  void look(Revision at = {}) {
+    const ReadLevel level = at == Revision{} ? ReadLevel::linearizable : ReadLevel::local;
+    ask<Listed>(ListRequest{.keys = below(name_), .at = at, .level = level},
                 EtcdStore::patience,
                 [](Observer& self, const Answer& answer, const Listed& listed) {
                   self.seen_ = listed.revision;
@@ -295,11 +304,12 @@ class Observer : public EtcdCall, public std::enable_shared_from_this<Observer> 
   }
 
   void await_change() {
-    ask<Watched>(WatchRequest{.keys = below(name_), .from = seen_.next()},
+    ask<Watched>(WatchRequest{.keys = below(name_), .from = seen_.next(), .continues = true},
                  between_looks,
                  [](Observer& self, const Answer&, const Watched& it) {
                    self.seen_ = it.told.next.prev();
-                   it.told.events.empty() ? self.await_change() : self.look();
+                   it.told.events.empty() ? self.await_change()
+                                          : self.look(it.told.events.front().at);
                  });
   }
 

@@ -33,15 +33,15 @@ bool is_within(Revision revision, std::int64_t least, std::int64_t most) {
 
 bool passes(const pb::RangeRequest& asked, const Versioned& it) {
   return is_within(it.revision, asked.min_mod_revision(), asked.max_mod_revision()) &&
-         is_within(created_of(it), asked.min_create_revision(), asked.max_create_revision());
+         is_within(it.counts.created, asked.min_create_revision(), asked.max_create_revision());
 }
 
 std::strong_ordering order_of(pb::RangeRequest::SortTarget target, const Cell& a, const Cell& b) {
   switch (target) {
     case pb::RangeRequest::VERSION:
-      return number_of(a.versioned) <=> number_of(b.versioned);
+      return a.versioned.counts.version <=> b.versioned.counts.version;
     case pb::RangeRequest::CREATE:
-      return created_of(a.versioned) <=> created_of(b.versioned);
+      return a.versioned.counts.created <=> b.versioned.counts.created;
     case pb::RangeRequest::MOD:
       return a.versioned.revision <=> b.versioned.revision;
     case pb::RangeRequest::VALUE:
@@ -66,54 +66,27 @@ class RangeReading : public std::enable_shared_from_this<RangeReading> {
       : store_(store.shared_from_this()),
         asked_(asked),
         read_(read_of(asked)),
-        level_(asked.serializable() ? ReadLevel::local : ReadLevel::linearizable),
         reply_(std::move(reply)) {}
 
   void ask() {
     ListRequest part{.keys = read_.keys,
                      .keys_max = read_.keys_max,
                      .at = read_.at,
-                     .level = level_,
+                     .level = asked_.serializable() ? ReadLevel::local : ReadLevel::linearizable,
                      .extent = read_.extent};
-    const Duration patience = asked_.serializable() ? leader_patience : EtcdStore::patience;
-    store_->ask(std::move(part), patience, [self = shared_from_this()](const Answer& answer) {
+    store_->ask(std::move(part), [self = shared_from_this()](const Answer& answer) {
       const auto* listed = std::get_if<Listed>(&answer.outcome);
-      if (!self->asks_another(answer)) {
-        listed != nullptr ? self->take(answer, *listed) : self->fail(answer);
-      }
+      listed != nullptr ? self->take(answer, *listed) : self->fail(answer);
     });
   }
 
  private:
-  // For what this node should know, and does not yet.
-  static constexpr Duration leader_patience = std::chrono::milliseconds(500);
-
-  // Who writes to a member of etcd, and reads what that member has, finds it there. So this node
-  // asks the leader while it is behind what it has told of; if there is none, what it has must do.
-  bool asks_another(const Answer& answer) {
-    const bool is_old = level_ == ReadLevel::local && store_->is_behind(answer);
-    const bool is_alone = level_ == ReadLevel::linearizable && is_unavailable(answer.outcome);
-    if (!asked_.serializable() || is_begun_ || has_asked_leader_ > (is_alone ? 1 : 0) ||
-        !(is_old || is_alone)) {
-      return false;
-    }
-    ++has_asked_leader_;
-    level_ = is_old ? ReadLevel::linearizable : ReadLevel::local;
-    ask();
-    return true;
-  }
-
-  static bool is_unavailable(const Outcome& outcome) {
-    const auto* refused = std::get_if<Refused>(&outcome);
-    return refused != nullptr && status_of(*refused).code == GrpcCode::unavailable;
-  }
-
   void take(const Answer& answer, const Listed& listed) {
     const std::vector<Cell>& cells = listed.listing.cells;
     if (!is_begun_) {
       is_begun_ = true;
       all_.count = listed.listing.count;
-      revision_ = std::max(store_->newest(answer), listed.revision);
+      revision_ = listed.current;
     }
     all_.more = listed.listing.more;
     all_.cells.insert(all_.cells.end(), cells.begin(), cells.end());
@@ -144,36 +117,31 @@ class RangeReading : public std::enable_shared_from_this<RangeReading> {
     reply_(std::move(response));
   }
 
-  // A store that knows nothing of the past yet can give no second part of one revision. It knows
-  // from now on, after a watch was asked for.
+  // A compaction may remove the revision of the first part. A client that asked for the current
+  // revision did nothing wrong, so the read starts again.
   void fail(const Answer& answer) {
+    constexpr int restarts_max = 5;
     const auto* refused = std::get_if<Refused>(&answer.outcome);
-    const bool is_begun = std::exchange(is_begun_, false);
-    if (refused == nullptr || refused->code != ErrorCode::compacted || !is_begun || knows_past_) {
+    if (refused == nullptr || refused->code != ErrorCode::compacted || asked_.revision() > 0 ||
+        ++restarts_ > restarts_max) {
       return reply_(status_of(answer.outcome));
     }
-    knows_past_ = true;
-    WatchRequest watch{.keys = {}};
-    watch.at_once = true;
-    store_->ask(watch, [self = shared_from_this()](const Answer& /*begun*/) {
-      self->read_ = read_of(self->asked_);
-      self->all_ = {};
-      self->bytes_ = 0;
-      self->ask();
-    });
+    read_ = read_of(asked_);
+    all_ = {};
+    bytes_ = 0;
+    is_begun_ = false;
+    ask();
   }
 
   std::shared_ptr<EtcdStore> store_;
   const pb::RangeRequest asked_;
   ReadKeys read_;  // what is not there yet
-  ReadLevel level_;
-  int has_asked_leader_ = 0;
   EtcdReply<pb::RangeResponse> reply_;
   Listing all_;
   Revision revision_;
   std::size_t bytes_ = 0;
   bool is_begun_ = false;
-  bool knows_past_ = false;
+  int restarts_ = 0;
 };
 
 }  // namespace
@@ -188,9 +156,9 @@ void write_key_value(pb::KeyValue& out, const Cell& cell) {
   const Versioned& it = cell.versioned;
   out.set_key(cell.key);
   out.set_value(it.value);
-  out.set_create_revision(static_cast<std::int64_t>(created_of(it).value));
+  out.set_create_revision(static_cast<std::int64_t>(it.counts.created.value));
   out.set_mod_revision(static_cast<std::int64_t>(it.revision.value));
-  out.set_version(static_cast<std::int64_t>(number_of(it)));
+  out.set_version(static_cast<std::int64_t>(it.counts.version));
   out.set_lease(static_cast<std::int64_t>(it.counts.lease.value));
 }
 

@@ -7,16 +7,6 @@
 
 namespace graftd {
 
-namespace {
-
-void raise(std::atomic<std::uint64_t>& number, std::uint64_t to) {
-  std::uint64_t known = number.load();
-  while (known < to && !number.compare_exchange_weak(known, to)) {
-  }
-}
-
-}  // namespace
-
 std::uint64_t etcd_id_of(std::string_view name) {
   return std::max<std::uint64_t>(digest_of(name).value, 1);
 }
@@ -30,57 +20,35 @@ std::shared_ptr<EtcdStore> EtcdStore::for_visit(std::shared_ptr<Visit> visit) co
   return store;
 }
 
-void EtcdStore::ask_gate(Request&& request, Duration time, Done&& done) {
-  gate_.ask(visit_.get(), std::move(request), gate_.outlets().now() + time, {}, std::move(done));
-}
-
-// The first one learns of which cluster this is: a node may not be in one yet when it begins to
-// listen.
 void EtcdStore::ask(Request request, Duration time, Done done) {
-  if (options_.newest->cluster != 0) {
-    return ask_gate(std::move(request), time, std::move(done));
-  }
-  ask_gate(StatusRequest{},
-           time,
-           [weak = weak_from_this(), request = std::move(request), time, done = std::move(done)](
-               const Answer& answer) mutable {
-             const auto self = weak.lock();
-             const auto* status = std::get_if<StatusReport>(&answer.outcome);
-             if (self == nullptr) {
-               return;
-             }
-             if (status != nullptr && !status->cluster.text.empty()) {
-               self->options_.newest->cluster = etcd_id_of(status->cluster.text);
-             }
-             self->ask_gate(std::move(request), time, std::move(done));
-           });
+  gate_.ask(visit_.get(), std::move(request), gate_.outlets().now() + time, {}, std::move(done));
 }
 
 void EtcdStore::write_header(etcdserverpb::ResponseHeader& header,
                              const Answer& answer,
-                             Revision revision) const {
-  header.set_cluster_id(options_.newest->cluster);
+                             std::optional<Revision> revision) const {
+  header.set_cluster_id(answer.cluster.value);
   header.set_member_id(member_);
   header.set_raft_term(answer.term.value);
-  header.set_revision(static_cast<std::int64_t>(revision.value));
-  raise(options_.newest->revision, revision.value);
-  const auto* decided = std::get_if<Decided>(&answer.outcome);
-  const auto* applied = std::get_if<Applied>(&answer.outcome);
-  if (decided != nullptr && !options_.newest->counts) {
-    options_.newest->counts = true;
+  header.set_revision(
+      static_cast<std::int64_t>(revision.value_or(answer.revisions.revision).value));
+}
+
+void EtcdStore::bind_to_leader(const std::shared_ptr<std::function<void()>>& end) {
+  auto& [streams, alive] = *leader_bound_;
+  if (streams.size() > 2 * alive) {
+    std::erase_if(streams, [](const auto& stream) { return stream.expired(); });
+    alive = streams.size();
   }
-  raise(options_.newest->index,
-        decided != nullptr   ? decided->index.value
-        : applied != nullptr ? applied->index.value
-                             : 0);
+  streams.push_back(end);
 }
 
-bool EtcdStore::is_behind(const Answer& answer) const {
-  return answer.applied.value < options_.newest->index.load();
-}
-
-Revision EtcdStore::newest(const Answer& answer) const {
-  return std::max(answer.revision, Revision{options_.newest->revision.load()});
+void EtcdStore::end_leader_bound_streams() {
+  for (const auto& stream : std::exchange(*leader_bound_, {}).streams) {
+    if (const auto end = stream.lock()) {
+      (*end)();
+    }
+  }
 }
 
 GrpcStatus etcd_error(GrpcCode code, std::string_view text) {
@@ -111,6 +79,8 @@ GrpcStatus status_of(const Refused& refused) {
       return etcd_error(GrpcCode::unauthenticated, "invalid auth token");
     case ErrorCode::forbidden:
       return etcd_error(GrpcCode::permission_denied, "permission denied");
+    case ErrorCode::auth_changed:
+      return etcd_error(GrpcCode::invalid_argument, "revision of auth store is old");
     case ErrorCode::conflict:
       return {GrpcCode::failed_precondition, "graftd: " + refused.message};
     case ErrorCode::bad_request:

@@ -4,7 +4,6 @@
 #include "net/access/gate.hpp"
 #include "net/grpc/call.hpp"
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <etcd.pb.h>
@@ -12,6 +11,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace graftd {
 
@@ -19,18 +19,9 @@ namespace graftd {
 // ever.
 std::uint64_t etcd_id_of(std::string_view name);
 
-// The newest that a node has told of, on all its threads. A follower tells of a write when its
-// leader does, and may have yet to apply it.
-struct EtcdNewest {
-  std::atomic<std::uint64_t> revision = 0;
-  std::atomic<std::uint64_t> index = 0;    // of an entry
-  std::atomic<std::uint64_t> cluster = 0;  // 0: not known yet
-  std::atomic<bool> counts = false;        // a transaction has made the store keep its history
-};
-
 struct EtcdOptions {
   NodeId own;
-  std::shared_ptr<EtcdNewest> newest = std::make_shared<EtcdNewest>();
+  std::function<bool()> has_leader = [] { return true; };
   // A request beyond them is too large.
   std::size_t key_bytes_max = 1024;
   std::size_t value_bytes_max = 1 << 20;
@@ -59,25 +50,31 @@ class EtcdStore : public std::enable_shared_from_this<EtcdStore> {
 
   void ask(Request request, Duration time, Done done);
 
-  // Of an answer in etcd's words; revision 0 is left out.
+  // Fills in a response header. `revision` must be that of the state that produced the response;
+  // without it, the header has the revision of this member's state when the replica answered.
   void write_header(etcdserverpb::ResponseHeader& header,
                     const Answer& answer,
-                    Revision revision) const;
+                    std::optional<Revision> revision = {}) const;
 
-  // Of the store, as far as this node knows.
-  Revision newest(const Answer& answer) const;
-  // This node had not applied all that it has told of.
-  bool is_behind(const Answer& answer) const;
+  // Calls `end` from end_leader_bound_streams() for as long as the caller keeps it alive.
+  void bind_to_leader(const std::shared_ptr<std::function<void()>>& end);
+  // To be called when this member has been without a leader for three election timeouts.
+  void end_leader_bound_streams();
 
   const EtcdOptions& options() const { return options_; }
 
  private:
-  void ask_gate(Request&& request, Duration time, Done&& done);
+  struct LeaderBound {
+    std::vector<std::weak_ptr<std::function<void()>>> streams;
+    std::size_t alive = 0;  // when the ended ones were last removed
+  };
 
   Gate& gate_;
   std::shared_ptr<Visit> visit_;
   EtcdOptions options_;
   std::uint64_t member_;
+  std::shared_ptr<LeaderBound> leader_bound_ =
+      std::make_shared<LeaderBound>();  // shared by for_visit()
 };
 
 // What etcd says in such a case, word by word: clients compare it.

@@ -14,8 +14,8 @@ namespace {
 
 GrpcStatus read_too_much() {
   return {GrpcCode::resource_exhausted,
-          "graftd: the request was carried out, but what it read is larger than 4 MiB, or "
-          "forgotten; read large ranges by themselves"};
+          "graftd: the request was carried out, but what it read is larger than 4 MiB; read large "
+          "ranges by themselves"};
 }
 
 // Those that are one operation.
@@ -50,8 +50,7 @@ void apply(EtcdStore& store, Request request, const EtcdReply<Told>& reply) {
 
 }  // namespace
 
-// A bare put is the one of /v1, which costs every server less than a transaction. But only a
-// transaction makes a store begin the history that etcd's clients expect.
+// A put without options is sent as a plain write, which costs every member less than a transaction.
 void answer_put(EtcdStore& store,
                 const pb::PutRequest& asked,
                 const EtcdReply<pb::PutResponse>& reply) {
@@ -60,7 +59,7 @@ void answer_put(EtcdStore& store,
     return reply(*std::move(flaw));
   }
   auto* pair = std::get_if<KeyValue>(&operations.front());
-  if (pair != nullptr && pair->lease == LeaseId{} && store.options().newest->counts) {
+  if (pair != nullptr && pair->lease == LeaseId{}) {
     PutRequest put;
     put.pairs.push_back(std::move(*pair));
     return apply(store, std::move(put), reply);
@@ -101,8 +100,10 @@ void answer_transaction(EtcdStore& store,
 void answer_compaction(EtcdStore& store,
                        const pb::CompactionRequest& asked,
                        const EtcdReply<pb::CompactionResponse>& reply) {
-  const auto to = static_cast<std::uint64_t>(std::max<std::int64_t>(asked.revision(), 0));
-  apply(store, CompactRequest{Revision{to}}, reply);
+  if (asked.revision() < 0) {
+    return reply(status_of(Refused{ErrorCode::compacted, ""}));
+  }
+  apply(store, CompactRequest{Revision{static_cast<std::uint64_t>(asked.revision())}}, reply);
 }
 
 }  // namespace graftd

@@ -46,7 +46,7 @@ struct AuthCall {
   void tell(Told told = {}) const {
     const auto anybody = store->for_visit(nullptr);
     anybody->ask(StatusRequest{}, [anybody, back = reply, told](const Answer& answer) mutable {
-      anybody->write_header(*told.mutable_header(), answer, anybody->newest(answer));
+      anybody->write_header(*told.mutable_header(), answer);
       back(std::move(told));
     });
   }

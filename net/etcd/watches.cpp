@@ -3,11 +3,13 @@
 #include "net/etcd/ranges.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <deque>
 #include <map>
 #include <set>
-#include <utility>
+
+// One Watch stream of the etcd API. Each watch is a cursor into the store's history that polls the
+// replica for its next events. A watch has at most one response queued for the client, so a slow
+// client costs no memory.
 
 namespace graftd {
 
@@ -15,310 +17,342 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-constexpr Duration mark = std::chrono::seconds(10);  // between two looks at a quiet range
-constexpr std::size_t watches_max = 10'000;          // of one call
-constexpr std::size_t requests_max = 10'000;         // that wait for those before them
+constexpr Duration poll_timeout = std::chrono::seconds(10);  // also the interval of progress_notify
+constexpr std::size_t watches_max = 10'000;                  // per stream
+constexpr std::size_t requests_max = 10'000;                 // that wait for earlier ones
 constexpr std::int64_t no_watch = -1;
 
 struct Cursor {
-  pb::WatchCreateRequest asked;
+  pb::WatchCreateRequest options;
   KeyRange keys;
-  Revision next;
-  std::uint64_t question = 0;  // a later one makes the answer to an earlier one void
-  bool looks_at_once = false;
+  Revision next;           // all events before it have been queued
+  std::uint64_t poll = 0;  // the number of the poll whose answer is awaited; 0 if there is none
+  bool polls_at_once = false;
   bool is_created = false;
-  bool is_waiting = false;  // for the client to take what it was told
+  bool has_queued_response = false;
+  bool has_events_at_next = false;  // which could not be queued yet
 };
 
-class Watcher : public EtcdCall, public std::enable_shared_from_this<Watcher> {
+class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchStream> {
  public:
-  explicit Watcher(std::shared_ptr<EtcdStore> store) : store_(std::move(store)) {}
+  explicit WatchStream(std::shared_ptr<EtcdStore> store) : store_(std::move(store)) {}
 
-  // One after the other, as etcd does: their answers come in the same order.
+  // Requests are handled one at a time, so that their responses come in the same order, as in etcd.
   void hear(const ProtoMessage& message) override {
     if (requests_.size() >= requests_max) {
-      return end({GrpcCode::resource_exhausted, "graftd: more requests than answers are taken"});
+      return end({GrpcCode::resource_exhausted,
+                  "graftd: more than 10000 requests are waiting on this watch stream; read its "
+                  "responses"});
     }
     requests_.push_back(static_cast<const pb::WatchRequest&>(message));
-    begin_next();
+    start_requests();
   }
 
   void next(EtcdTake take) override {
     take_ = std::move(take);
-    give();
+    deliver();
   }
 
  private:
-  struct Out {
-    std::unique_ptr<pb::WatchResponse> message;
-    std::int64_t watch = no_watch;  // that goes on when this is taken
+  struct Queued {
+    std::unique_ptr<pb::WatchResponse> response;
+    std::int64_t watch = no_watch;  // whose events or progress it carries
   };
 
-  void begin_next() {
+  // A progress request. Its response promises one revision for all watches of the stream, so each
+  // of them must reach that revision, and none may pass it, before the response is queued.
+  struct Barrier {
+    Answer status;                   // has the revision
+    std::set<std::int64_t> lagging;  // watches that have yet to reach it
+
+    Revision revision() const { return status.revisions.revision; }
+  };
+
+  // ---- requests ----
+
+  void start_requests() {
     while (!is_busy_ && !requests_.empty()) {
       is_busy_ = true;
-      const pb::WatchRequest asked = std::move(requests_.front());
+      const pb::WatchRequest request = std::move(requests_.front());
       requests_.pop_front();
-      if (asked.has_create_request()) {
-        create(asked.create_request());
-      } else if (asked.has_progress_request()) {
-        begin_progress();
-      } else if (cursors_.erase(asked.cancel_request().watch_id()) > 0) {
-        tell({.canceled = true}, asked.cancel_request().watch_id());
+      if (request.has_create_request()) {
+        create(request.create_request());
+      } else if (request.has_progress_request()) {
+        with_status([](WatchStream& self, const Answer& status) { self.start_progress(status); });
+      } else if (request.has_cancel_request() &&
+                 cursors_.erase(request.cancel_request().watch_id()) > 0) {
+        confirm_cancel(request.cancel_request().watch_id(), "");
       } else {
         is_busy_ = false;
       }
     }
   }
 
-  struct News {
-    bool created = false;
-    bool canceled = false;
-    std::string why{};
-  };
+  void finish_request() {
+    is_busy_ = false;
+    start_requests();
+  }
 
-  // The answer to the request that is busy.
-  void tell(const News& news, std::int64_t id) {
-    store_->ask(StatusRequest{}, [weak = weak_from_this(), news, id](const Answer& answer) {
+  template <class Use>
+  void with_status(Use use) {
+    store_->ask(StatusRequest{}, [weak = weak_from_this(), use](const Answer& answer) {
       if (const auto self = weak.lock()) {
-        const Revision newest = self->store_->newest(answer);
-        Revision told = newest;
-        for (const auto& [other, cursor] : self->cursors_) {
-          told = std::min(told, cursor.next.prev());
-        }
-        const bool is_progress = !news.created && !news.canceled;
-        auto message = self->message_of(id, answer, is_progress ? told : newest);
-        message->set_created(news.created);
-        message->set_canceled(news.canceled);
-        message->set_cancel_reason(news.why);
-        self->put({std::move(message)});
-        self->end_request();
+        use(*self, answer);
+        self->deliver();
       }
     });
   }
 
-  void end_request() {
-    is_busy_ = false;
-    begin_next();
+  // With no_watch, rejects a create request.
+  void confirm_cancel(std::int64_t id, std::string reason) {
+    with_status([id, reason = std::move(reason)](WatchStream& self, const Answer& status) {
+      self.queue_cancel(id, status, reason);
+      self.finish_request();
+    });
   }
 
-  void create(const pb::WatchCreateRequest& asked) {
-    std::int64_t id = asked.watch_id();
-    const bool is_taken = id != 0 && cursors_.contains(id);
-    if (is_taken || cursors_.size() >= watches_max) {
-      return tell({.created = true,
-                   .canceled = true,
-                   .why = is_taken ? "mvcc: duplicate watch ID provided on the WatchStream"
-                                   : "graftd: one call has 10000 watches at most"},
-                  no_watch);
+  // Returns etcd's reason for rejecting the request, or an empty string.
+  std::string rejection_of(const pb::WatchCreateRequest& request, const KeyRange& keys) const {
+    if (request.start_revision() < 0) {
+      return status_of(Refused{ErrorCode::compacted, ""}).message;
     }
+    if (keys.to && *keys.to <= keys.from) {
+      return "mvcc: watcher range is empty";
+    }
+    if (request.watch_id() != 0 && cursors_.contains(request.watch_id())) {
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    }
+    if (request.watch_id() == no_watch) {
+      return "graftd: the watch ID -1 is reserved; choose another one";
+    }
+    return cursors_.size() >= watches_max
+               ? "graftd: a stream has at most 10000 watches; open another stream"
+               : "";
+  }
+
+  void create(const pb::WatchCreateRequest& request) {
+    KeyRange keys = etcd_range(request.key().empty() ? std::string(1, '\0') : request.key(),
+                               request.range_end());
+    if (std::string reason = rejection_of(request, keys); !reason.empty()) {
+      return confirm_cancel(no_watch, std::move(reason));
+    }
+    std::int64_t id = request.watch_id();
     while (id == 0 && cursors_.contains(next_id_)) {
       ++next_id_;
     }
     id = id == 0 ? next_id_++ : id;
-    Cursor cursor{.asked = asked, .keys = etcd_range(asked.key(), asked.range_end()), .next = {}};
-    cursor.next = {static_cast<std::uint64_t>(std::max<std::int64_t>(asked.start_revision(), 0))};
-    const bool from_now = cursor.next == Revision{};
-    cursors_.emplace(id, std::move(cursor));
-    from_now ? begin_now(id) : look(id, true);
+    const Revision start{static_cast<std::uint64_t>(request.start_revision())};
+    poll(id, cursors_[id] = {.options = request, .keys = std::move(keys), .next = start});
   }
 
-  // Behind all that this node has told of, although it may not have applied it yet.
-  void begin_now(std::int64_t id) {
-    store_->ask(StatusRequest{}, [weak = weak_from_this(), id](const Answer& answer) {
-      const auto self = weak.lock();
-      const auto found = self ? self->cursors_.find(id) : Cursors::iterator();
-      if (self && found != self->cursors_.end()) {
-        found->second.next = self->store_->newest(answer).next();
-        self->look(id, true);
-      }
-    });
-  }
+  // ---- progress requests ----
 
-  // How far all watches have been told: each has to look once more.
-  void begin_progress() {
-    for (const auto& [id, cursor] : cursors_) {
-      to_hear_from_.insert(id);
+  // As in etcd, there is no response if a watch starts in the future: its client would resume too
+  // early.
+  void start_progress(const Answer& status) {
+    const auto starts_later = [next = status.revisions.revision.next()](const auto& entry) {
+      return entry.second.next > next;
+    };
+    if (!std::holds_alternative<StatusReport>(status.outcome) || cursors_.empty() ||
+        std::ranges::any_of(cursors_, starts_later)) {
+      return finish_request();
     }
-    for (const std::int64_t id : std::set(to_hear_from_)) {
-      if (!cursors_.at(id).is_waiting) {
-        look(id, true);
+    barrier_ = Barrier{.status = status, .lagging = {}};
+    for (auto& [id, cursor] : cursors_) {
+      if (cursor.next <= barrier_->revision()) {
+        barrier_->lagging.insert(id);
+        poll(id, cursor);
       }
     }
-    wants_progress_ = true;
-    end_progress();
+    finish_progress_if_reached();
   }
 
-  void end_progress() {
-    if (wants_progress_ && to_hear_from_.empty()) {
-      wants_progress_ = false;
-      tell({}, no_watch);
+  void finish_progress_if_reached() {
+    if (!barrier_ || !barrier_->lagging.empty()) {
+      return;
     }
+    const Answer status = std::exchange(barrier_, std::nullopt)->status;
+    if (store_->options().has_leader()) {
+      queued_.push_back({response_for(no_watch, status)});
+    }
+    for (auto& [id, cursor] : cursors_) {
+      poll(id, cursor);
+    }
+    finish_request();
   }
 
-  void answered(std::int64_t id) {
-    to_hear_from_.erase(id);
-    end_progress();
+  // ---- polling ----
+
+  // The last revision whose events may be queued for this watch now.
+  Revision limit_of(const Cursor& cursor) const {
+    if (cursor.has_queued_response) {
+      return {};
+    }
+    return barrier_ ? barrier_->revision() : Revision{~std::uint64_t{0}};
   }
 
-  void look(std::int64_t id, bool at_once) {
-    Cursor& cursor = cursors_.at(id);
+  // A watch also polls while it cannot queue events, until it finds one. That moves its cursor past
+  // other keys' revisions, so that a compaction cancels it only if it would miss an event.
+  void poll(std::int64_t id, Cursor& cursor) {
+    if (cursor.has_events_at_next && cursor.next > limit_of(cursor)) {
+      return;
+    }
+    const bool at_once = !cursor.is_created || (barrier_ && barrier_->lagging.contains(id));
+    if (cursor.poll != 0 && (cursor.polls_at_once || !at_once)) {
+      return;
+    }
+    cursor.poll = ++polls_;
+    cursor.polls_at_once = at_once;
     WatchRequest request{.keys = cursor.keys,
                          .from = cursor.next,
-                         .with_before = cursor.asked.prev_kv(),
+                         .with_before = cursor.options.prev_kv(),
                          .at_once = at_once,
-                         .with_compacted = !cursor.is_created};
-    const std::uint64_t question = cursor.question = ++questions_;
-    cursor.looks_at_once = at_once;
-    store_->ask(
-        std::move(request), mark, [weak = weak_from_this(), id, question](const Answer& answer) {
-          const auto self = weak.lock();
-          const auto found = self ? self->cursors_.find(id) : Cursors::iterator();
-          if (self && found != self->cursors_.end() && found->second.question == question) {
-            self->told(id, found->second, answer);
-          }
-        });
+                         .continues = cursor.is_created};
+    store_->ask(std::move(request),
+                poll_timeout,
+                [weak = weak_from_this(), id, number = cursor.poll](const Answer& answer) {
+                  if (const auto self = weak.lock()) {
+                    self->take_poll(id, number, answer);
+                  }
+                });
   }
 
-  void told(std::int64_t id, Cursor& cursor, const Answer& answer) {
-    const auto* watched = std::get_if<Watched>(&answer.outcome);
-    const bool is_forgotten = is_refused(answer.outcome, ErrorCode::compacted);
-    if (is_refused(answer.outcome, ErrorCode::forbidden)) {
-      return tell_forbidden(id, !cursor.is_created, answer);
+  void take_poll(std::int64_t id, std::uint64_t number, const Answer& answer) {
+    const auto found = cursors_.find(id);
+    if (found == cursors_.end() || found->second.poll != number) {
+      return;  // canceled, or replaced by a later poll
     }
-    if (watched == nullptr && !is_forgotten) {
+    Cursor& cursor = found->second;
+    cursor.poll = 0;
+    const auto* watched = std::get_if<Watched>(&answer.outcome);
+    const auto* refused = std::get_if<Refused>(&answer.outcome);
+    const bool is_compacted = refused != nullptr && refused->code == ErrorCode::compacted;
+    const bool fails_alone = refused != nullptr && (refused->code == ErrorCode::forbidden ||
+                                                    refused->code == ErrorCode::busy);
+    if (watched == nullptr && !is_compacted && !fails_alone) {
       return end(status_of(answer.outcome));
     }
     const bool is_new = !std::exchange(cursor.is_created, true);
-    if (is_new) {
-      auto created = message_of(id, answer, store_->newest(answer));
-      created->set_created(true);
-      put({std::move(created)});
+    if (is_new && !fails_alone) {
+      queued_.push_back({response_for(id, answer)});
+      queued_.back().response->set_created(true);
     }
-    is_forgotten ? tell_compacted(id) : tell_events(id, cursor, answer, watched->told);
-    if (is_new) {
-      end_request();
-    }
-  }
-
-  void tell_events(std::int64_t id, Cursor& cursor, const Answer& answer, const KeyEvents& told) {
-    const bool was_quiet = told.events.empty() && !cursor.looks_at_once;
-    cursor.next = told.next;
-    auto message = message_of(id, answer, cursor.next.prev());
-    for (const KeyEvent& event : told.events) {
-      add_event(*message, cursor.asked, event);
-    }
-    if (message->events_size() > 0 || (cursor.asked.progress_notify() && was_quiet)) {
-      cursor.is_waiting = true;
-      put({std::move(message), id});
+    if (watched != nullptr) {
+      queue_events(id, cursor, answer, watched->told);
+    } else if (is_compacted) {
+      queue_compacted(id, answer);
     } else {
-      look(id, false);
+      queue_cancel(is_new ? no_watch : id, answer, status_of(*refused).message);
     }
-    answered(id);
+    if (barrier_ && (watched == nullptr || cursor.next > barrier_->revision())) {
+      barrier_->lagging.erase(id);
+    }
+    if (watched != nullptr) {
+      poll(id, cursor);
+    } else {
+      cursors_.erase(found);
+    }
+    is_new ? finish_request() : finish_progress_if_reached();
+    deliver();
   }
 
-  static bool is_refused(const Outcome& outcome, ErrorCode code) {
-    const auto* refused = std::get_if<Refused>(&outcome);
-    return refused != nullptr && refused->code == code;
+  // ---- responses ----
+
+  void queue_events(std::int64_t id, Cursor& cursor, const Answer& answer, const KeyEvents& batch) {
+    const Revision limit = limit_of(cursor);
+    const auto held =
+        std::ranges::find_if(batch.events, [&](const KeyEvent& event) { return event.at > limit; });
+    cursor.has_events_at_next = held != batch.events.end();
+    cursor.next = cursor.has_events_at_next ? held->at : batch.next;
+    const Revision reached = cursor.next.prev();
+    auto response = response_for(id, answer, std::min(reached, limit));
+    for (auto event = batch.events.begin(); event != held; ++event) {
+      add_event(*response, cursor.options, *event);
+    }
+    const bool reports_progress = cursor.options.progress_notify() && batch.events.empty() &&
+                                  !cursor.polls_at_once && reached == answer.revisions.revision &&
+                                  reached <= limit && store_->options().has_leader();
+    if (response->events_size() > 0 || reports_progress) {
+      cursor.has_queued_response = true;
+      queued_.push_back({std::move(response), id});
+    }
   }
 
-  // The other watches of the call go on.
-  void tell_forbidden(std::int64_t id, bool is_new, const Answer& answer) {
-    cursors_.erase(id);
-    auto message = message_of(is_new ? no_watch : id, answer, store_->newest(answer));
-    message->set_created(is_new);
-    message->set_canceled(true);
-    message->set_cancel_reason(status_of(answer.outcome).message);
-    put({std::move(message)});
-    is_new ? end_request() : answered(id);
+  void queue_compacted(std::int64_t id, const Answer& answer) {
+    auto response = response_for(id, answer, Revision{});
+    response->set_canceled(true);
+    response->set_compact_revision(static_cast<std::int64_t>(answer.revisions.compacted.value));
+    queued_.push_back({std::move(response)});
   }
 
-  void tell_compacted(std::int64_t id) {
-    cursors_.erase(id);
-    answered(id);
-    store_->ask(StatusRequest{}, [weak = weak_from_this(), id](const Answer& answer) {
-      const auto self = weak.lock();
-      const auto* status = std::get_if<StatusReport>(&answer.outcome);
-      if (self != nullptr && status != nullptr) {
-        auto message = self->message_of(id, answer, {});
-        const Counting counting = status->counting.value_or(Counting{});
-        message->set_canceled(true);
-        message->set_compact_revision(static_cast<std::int64_t>(counting.compacted.value));
-        self->put({std::move(message)});
-      }
-    });
+  void queue_cancel(std::int64_t id, const Answer& answer, const std::string& reason) {
+    auto response = response_for(id, answer);
+    response->set_created(id == no_watch);
+    response->set_canceled(true);
+    response->set_cancel_reason(reason);
+    queued_.push_back({std::move(response)});
   }
 
-  static void add_event(pb::WatchResponse& message,
-                        const pb::WatchCreateRequest& asked,
-                        const KeyEvent& it) {
-    const auto unwanted = it.now ? pb::WatchCreateRequest::NOPUT : pb::WatchCreateRequest::NODELETE;
-    if (std::ranges::find(asked.filters(), unwanted) != asked.filters().end()) {
+  static void add_event(pb::WatchResponse& response,
+                        const pb::WatchCreateRequest& options,
+                        const KeyEvent& source) {
+    const auto filter =
+        source.now ? pb::WatchCreateRequest::NOPUT : pb::WatchCreateRequest::NODELETE;
+    if (std::ranges::find(options.filters(), filter) != options.filters().end()) {
       return;
     }
-    pb::Event& event = *message.add_events();
-    if (it.now) {
-      write_key_value(*event.mutable_kv(), {it.key, *it.now});
+    pb::Event& event = *response.add_events();
+    if (source.now) {
+      write_key_value(*event.mutable_kv(), {source.key, *source.now});
     } else {
       event.set_type(pb::Event::DELETE);
-      event.mutable_kv()->set_key(it.key);
-      event.mutable_kv()->set_mod_revision(static_cast<std::int64_t>(it.at.value));
+      event.mutable_kv()->set_key(source.key);
+      event.mutable_kv()->set_mod_revision(static_cast<std::int64_t>(source.at.value));
     }
-    if (it.before) {
-      write_key_value(*event.mutable_prev_kv(), {it.key, *it.before});
+    if (source.before) {
+      write_key_value(*event.mutable_prev_kv(), {source.key, *source.before});
     }
   }
 
-  std::unique_ptr<pb::WatchResponse> message_of(std::int64_t id,
-                                                const Answer& answer,
-                                                Revision revision) const {
-    auto message = std::make_unique<pb::WatchResponse>();
-    store_->write_header(*message->mutable_header(), answer, revision);
-    message->set_watch_id(id);
-    return message;
-  }
-
-  void put(Out out) {
-    out_.push_back(std::move(out));
-    give();
+  std::unique_ptr<pb::WatchResponse> response_for(std::int64_t id,
+                                                  const Answer& answer,
+                                                  std::optional<Revision> revision = {}) const {
+    auto response = std::make_unique<pb::WatchResponse>();
+    store_->write_header(*response->mutable_header(), answer, revision);
+    response->set_watch_id(id);
+    return response;
   }
 
   void end(GrpcStatus status) {
     ended_ = std::move(status);
-    give();
+    deliver();
   }
 
-  void give() {
-    if (!take_) {
+  // Hands the oldest queued response to the connection, if it is waiting for one.
+  void deliver() {
+    if (!take_ || (queued_.empty() && !ended_)) {
       return;
     }
-    if (out_.empty()) {
-      if (ended_) {
-        std::exchange(take_, nullptr)(*ended_);
-      }
-      return;
+    if (queued_.empty()) {
+      return std::exchange(take_, nullptr)(*ended_);
     }
-    Out out = std::move(out_.front());
-    out_.pop_front();
-    const auto found = cursors_.find(out.watch);
-    if (out.watch != no_watch && found != cursors_.end()) {
-      found->second.is_waiting = false;
-      look(out.watch, to_hear_from_.contains(out.watch));
+    Queued first = std::move(queued_.front());
+    queued_.pop_front();
+    if (const auto found = cursors_.find(first.watch); found != cursors_.end()) {
+      found->second.has_queued_response = false;
+      poll(first.watch, found->second);
     }
-    std::exchange(take_, nullptr)(std::move(out.message));
+    std::exchange(take_, nullptr)(std::move(first.response));
   }
-
-  using Cursors = std::map<std::int64_t, Cursor>;
 
   std::shared_ptr<EtcdStore> store_;
-  Cursors cursors_;
+  std::map<std::int64_t, Cursor> cursors_;
   std::int64_t next_id_ = 0;
-  std::uint64_t questions_ = 0;
-  std::set<std::int64_t> to_hear_from_;  // before progress is told
-  bool wants_progress_ = false;
+  std::uint64_t polls_ = 0;
+  std::optional<Barrier> barrier_;
   std::deque<pb::WatchRequest> requests_;
-  bool is_busy_ = false;  // with one of them
-  std::deque<Out> out_;
+  bool is_busy_ = false;  // with the request before those
+  std::deque<Queued> queued_;
   EtcdTake take_;
   std::optional<GrpcStatus> ended_;
 };
@@ -326,7 +360,7 @@ class Watcher : public EtcdCall, public std::enable_shared_from_this<Watcher> {
 }  // namespace
 
 std::shared_ptr<EtcdCall> watch_keys(std::shared_ptr<EtcdStore> store) {
-  return std::make_shared<Watcher>(std::move(store));
+  return std::make_shared<WatchStream>(std::move(store));
 }
 
 }  // namespace graftd

@@ -58,6 +58,7 @@ class GrpcCall {
 struct GrpcHead {
   std::string method;               // "/etcdserverpb.KV/Put"
   std::optional<Duration> timeout;  // that the client set itself
+  bool requires_leader = false;     // etcd's metadata "hasleader: true"
   std::string authorization{};      // or "token", as etcd calls it
   // Of the connection.
   std::string remote{};

@@ -59,6 +59,8 @@ void GrpcHeadReader::take(std::string_view name, std::string_view value) {
     is_grpc_ = value.starts_with("application/grpc");
   } else if (name == "grpc-timeout") {
     head_.timeout = parse_grpc_timeout(value);
+  } else if (name == "hasleader") {
+    head_.requires_leader = value == "true";
   } else if (name == "token" || name == "authorization") {
     head_.authorization = value;
   }

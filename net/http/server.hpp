@@ -107,6 +107,7 @@ struct HttpServerOptions {
 
   // Null: no TLS. The handshake is within header_timeout.
   std::shared_ptr<Certificates> certificates;
+  bool requires_client_certificate = false;  // a TLS handshake without one fails
 
   // For an audit: of those that the guard or TLS has refused, of whom no handler learns. Not of who
   // only hangs up. From any thread that serves; may be empty.

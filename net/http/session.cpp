@@ -69,10 +69,11 @@ void HttpSession::start() {
   if (!state_->options.certificates) {
     return read();
   }
-  socket_.shake_hands(state_->options.certificates,
-                      TlsRole::server,
-                      {},
-                      [self = shared_from_this()](const Handshake& it) { self->on_handshake(it); });
+  socket_.shake_hands(
+      state_->options.certificates,
+      state_->options.requires_client_certificate ? TlsRole::closed_server : TlsRole::server,
+      {},
+      [self = shared_from_this()](const Handshake& it) { self->on_handshake(it); });
 }
 
 void HttpSession::on_handshake(const Handshake& handshake) {

@@ -67,20 +67,11 @@ std::optional<GreetingAnswer> read_answer(std::string_view bytes) {
   answer.directory = {reader.fixed64()};
   read_starts(reader, answer.starts, answer.remembers);
   answer.addresses = read_address_book(reader);
-  const bool is_sound =
-      answer.speaks >= wire_version_with_starts && is_read(reader, answer.speaks) &&
-      verdict <= static_cast<std::uint8_t>(Verdict::superseded) && is_clean(answer.refusal) &&
-      answer.accepted() == answer.refusal.empty() && is_presentable(answer.node.text);
+  const bool is_sound = answer.speaks >= wire_version_oldest && is_read(reader, answer.speaks) &&
+                        verdict <= static_cast<std::uint8_t>(Verdict::superseded) &&
+                        is_clean(answer.refusal) && answer.accepted() == answer.refusal.empty() &&
+                        is_presentable(answer.node.text);
   return is_sound ? std::optional(std::move(answer)) : std::nullopt;
-}
-
-std::optional<GreetingAnswer> read_answer_of_3(std::string_view bytes) {
-  ByteReader reader(bytes);
-  GreetingAnswer answer{.refusal = std::string(reader.text()), .directory = {reader.fixed64()}};
-  answer.verdict = answer.refusal.empty() ? Verdict::accepted : Verdict::refused;
-  answer.speaks = wire_version_oldest;
-  return reader.finished() && is_clean(answer.refusal) ? std::optional(std::move(answer))
-                                                       : std::nullopt;
 }
 
 }  // namespace
@@ -124,10 +115,8 @@ void encode_greeting(const Greeting& greeting, std::string& out) {
   writer.fixed64(greeting.directory.value);
   writer.number(greeting.incarnation.value);
   writer.text(greeting.to.text);
-  if (greeting.speaks >= wire_version_with_starts) {
-    write_starts(writer, greeting.starts, greeting.remembers);
-    write_address_book(writer, greeting.addresses);
-  }
+  write_starts(writer, greeting.starts, greeting.remembers);
+  write_address_book(writer, greeting.addresses);
 }
 
 std::variant<Greeting, Refusal> decode_greeting(std::string_view bytes) {
@@ -148,10 +137,8 @@ std::variant<Greeting, Refusal> decode_greeting(std::string_view bytes) {
   greeting.directory.value = reader.fixed64();
   greeting.incarnation.value = reader.number();
   greeting.to.text = reader.text();
-  if (greeting.speaks >= wire_version_with_starts) {
-    read_starts(reader, greeting.starts, greeting.remembers);
-    greeting.addresses = read_address_book(reader);
-  }
+  read_starts(reader, greeting.starts, greeting.remembers);
+  greeting.addresses = read_address_book(reader);
   if (!is_read(reader, greeting.speaks) || greeting.incarnation > start_max ||
       !is_presentable(greeting.cluster.text) || !is_presentable(greeting.node.text) ||
       !is_presentable(greeting.to.text)) {
@@ -160,14 +147,9 @@ std::variant<Greeting, Refusal> decode_greeting(std::string_view bytes) {
   return greeting;
 }
 
-void encode_answer(const GreetingAnswer& answer, std::string& out, std::uint8_t asked_in) {
+void encode_answer(const GreetingAnswer& answer, std::string& out) {
   out.append(magic);
   ByteWriter writer(out);
-  if (asked_in <= 3) {
-    writer.text(answer.refusal);
-    writer.fixed64(answer.directory.value);
-    return;
-  }
   writer.byte(answer.speaks);
   writer.byte(static_cast<std::uint8_t>(answer.verdict));
   writer.text(answer.refusal);
@@ -182,18 +164,16 @@ std::optional<GreetingAnswer> decode_answer(std::string_view bytes) {
   if (!bytes.starts_with(magic)) {
     return std::nullopt;
   }
-  const std::string_view body = bytes.substr(magic.size());
-  std::optional<GreetingAnswer> answer = read_answer(body);
-  return answer ? answer : read_answer_of_3(body);
+  return read_answer(bytes.substr(magic.size()));
 }
 
 bool counts_for_nothing(const MessageBody& body,
                         const NodeId& from,
                         DirectoryId directory,
                         const Configuration& configuration) {
-  const bool counted = std::holds_alternative<AppendReply>(body) ||
-                       std::holds_alternative<VoteReply>(body) ||
-                       std::holds_alternative<InstallReply>(body);
+  const bool counted =
+      std::holds_alternative<AppendReply>(body) || std::holds_alternative<VoteReply>(body) ||
+      std::holds_alternative<InstallReply>(body) || std::holds_alternative<WriteInProgress>(body);
   const Member* member = configuration.find(from);
   return counted && member != nullptr && is_replaced(directory, *member);
 }

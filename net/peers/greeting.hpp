@@ -80,16 +80,12 @@ AddressBook own_addresses(const Identity& own);
 // An answer, by its first bytes; no message begins so.
 bool is_answer(std::string_view payload);
 
-// Both begin with the version that their sender speaks, and are written in it. From version 4 on a
-// later one only adds to the end, and who knows less reads what it knows.
+// Both begin with the newest version that their sender supports. Later versions only append fields,
+// which an older reader ignores.
 void encode_greeting(const Greeting& greeting, std::string& out);
 std::variant<Greeting, Refusal> decode_greeting(std::string_view bytes);
 
-// `asked_in` is the version of the greeting.
-void encode_answer(const GreetingAnswer& answer,
-                   std::string& out,
-                   std::uint8_t asked_in = wire_version);
-// That of version 3 has no sender and no starts; it refuses any other version.
+void encode_answer(const GreetingAnswer& answer, std::string& out);
 std::optional<GreetingAnswer> decode_answer(std::string_view bytes);
 
 // A server that lost its directory has forgotten what it promised, so its votes and

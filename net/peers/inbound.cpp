@@ -120,7 +120,7 @@ void InboundLink::answer(const GreetingAnswer& answer) {
   }
   state_ = answer.accepted() ? State::accepted : State::refused;
   const std::size_t start = begin_frame(frames_);
-  encode_answer(answer, frames_, queue_.version());
+  encode_answer(answer, frames_);
   finish_frame(frames_, start);
   stream_->write(frames_);
 }

@@ -200,10 +200,7 @@ void OutboundLink::greet() {
   });
   std::string frames;
   const std::size_t start = begin_frame(frames);
-  Greeting greeting = handlers_.greeting();
-  greeting.speaks = std::exchange(greet_in_, wire_version);
-  queue_.speak(greeting.speaks);
-  encode_greeting(greeting, frames);
+  encode_greeting(handlers_.greeting(), frames);
   finish_frame(frames, start);
   stream_->write(frames);
   after(limits_.greeting_timeout,
@@ -241,15 +238,7 @@ void OutboundLink::took_answer(std::string_view payload) {
   if (!doubt.empty()) {
     return fail(doubt, true);
   }
-  if (answer->speaks < wire_version_with_starts) {
-    if (queue_.version() >= wire_version_with_starts) {  // it refuses whatever it does not know
-      greet_in_ = answer->speaks;
-      return dial();
-    }
-    answer->cluster = own_.cluster;
-    answer->node = peer_;
-  }
-  queue_.speak(std::min(queue_.version(), answer->speaks));
+  queue_.speak(common_version(answer->speaks));
   if (!answer->accepted()) {
     const std::uint64_t attempt = attempt_;
     handlers_.on_answer(*answer);
@@ -321,7 +310,6 @@ void OutboundLink::fail(std::string why, bool refused) {
 
 void OutboundLink::redial_later() {
   stop_attempt();
-  greet_in_ = wire_version;
   falls_back_ = false;
   state_ = State::waiting;
   redial_delay_ = std::clamp(redial_delay_ * 2, limits_.redial_min, limits_.redial_max);

@@ -110,9 +110,8 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
 
   State state_ = State::waiting;
   bool finishing_ = false;
-  bool falls_back_ = false;  // to plain frames, until this attempt has come to something
-  std::uint8_t greet_in_ = wire_version;  // the next time
-  std::uint64_t attempt_ = 0;             // handlers of an older one count for nothing
+  bool falls_back_ = false;    // to plain frames, until this attempt has come to something
+  std::uint64_t attempt_ = 0;  // handlers of an older one count for nothing
   Duration redial_delay_{};
   std::chrono::steady_clock::time_point up_since_;
   PeerQueue queue_;

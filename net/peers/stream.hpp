@@ -93,11 +93,8 @@ class PeerQueue {
 
   std::uint8_t version() const { return version_; }
 
-  // A whole frame that leaves before all messages; a newer one takes the place of an older. Version
-  // 3 knows none.
-  void set_news(std::string frame) {
-    news_ = version_ >= wire_version_with_starts ? std::move(frame) : "";
-  }
+  // A whole frame that leaves before all messages; a newer one takes the place of an older.
+  void set_news(std::string frame) { news_ = std::move(frame); }
 
   // Moves messages from the front into frames until `out` holds `bytes_max` or the queue is empty.
   void encode(std::string& out, std::size_t bytes_max);

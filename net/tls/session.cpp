@@ -157,8 +157,10 @@ struct TlsSession::State {
       const CertificateFacts facts = openssl::facts_of(*shown);
       good_until = facts.end;
       if (!facts.holder.name.empty()) {
-        done.certified = std::make_shared<const Certified>(Certified{
-            .name = facts.holder.name, .member = facts.holder.kind == Holder::Kind::member});
+        done.certified = std::make_shared<const Certified>(
+            Certified{.name = facts.holder.name,
+                      .member = facts.holder.kind == Holder::Kind::member,
+                      .server = facts.holder.kind == Holder::Kind::server});
       }
     }
     return done;

@@ -77,22 +77,26 @@ std::pair<LeaseId, Duration> read_lease(std::string_view bytes) {
   return {id, std::chrono::seconds(seconds)};
 }
 
+constexpr std::size_t revision_bytes = 17;
+
+Revision read_revision(std::string_view bytes) {
+  if (bytes.size() < revision_bytes) {
+    throw DamagedFile("a revision of it cannot be read");
+  }
+  std::uint64_t revision = 0;
+  for (const char c : bytes.substr(0, 8)) {
+    revision = revision << 8U | static_cast<std::uint8_t>(c);
+  }
+  return {revision};
+}
+
 // Each change is a pair of its own: the revision, big endian, '_', its place in it, and a 't' if
 // the key was deleted.
 struct Keys {
-  static constexpr std::size_t name_bytes = 17;
-
   void add(std::string_view name, std::string_view value) {
-    if (name.size() < name_bytes) {
-      throw DamagedFile("a revision of it cannot be read");
-    }
-    std::uint64_t at = 0;
-    for (const char c : name.substr(0, 8)) {
-      at = at << 8U | static_cast<std::uint8_t>(c);
-    }
-    revision = std::max(revision, Revision{at});
+    revision = std::max(revision, read_revision(name));
     Cell cell = read_key_value(value);
-    if (name.size() > name_bytes) {
+    if (name.size() > revision_bytes) {
       living.erase(cell.key);
     } else {
       living.insert_or_assign(std::move(cell.key), value);
@@ -111,15 +115,34 @@ void read(std::string_view bytes, BackupReader& reader, const BackupReader::Take
   file.each("lease", [&](std::string_view /*id*/, std::string_view value) {
     leases.insert(read_lease(value));
   });
+  // A compaction may have removed the last changes, if they were deletes.
+  file.each("meta", [&](std::string_view name, std::string_view value) {
+    if (name == "scheduledCompactRev" || name == "finishedCompactRev") {
+      keys.revision = std::max(keys.revision, read_revision(value));
+    }
+  });
+  std::vector<std::string> users;
+  file.each("authUsers",
+            [&](std::string_view name, std::string_view /*user*/) { users.emplace_back(name); });
+
+  const auto pass_on = [&](const std::string& part) {
+    const BackupFlaw flaw = reader.read(part, [&](BackupPart&& parsed) {
+      if (auto* head = std::get_if<BackupHead>(&parsed)) {
+        head->dropped_users = users;
+      }
+      take(std::move(parsed));
+    });
+    if (flaw) {
+      throw DamagedFile(*flaw);
+    }
+  };
   BackupWriter writer;
-  reader.read(writer.begin({.cluster = {"etcd"},
-                            .revision = keys.revision,
-                            .leases = {leases.begin(), leases.end()}}),
-              take);
+  pass_on(writer.begin(
+      {.cluster = {"etcd"}, .revision = keys.revision, .leases = {leases.begin(), leases.end()}}));
   std::vector<Cell> cells;
   std::size_t size = 0;
   const auto add = [&] {
-    reader.read(writer.add(std::exchange(cells, {})), take);
+    pass_on(writer.add(std::exchange(cells, {})));
     size = 0;
   };
   for (const auto& [key, value] : keys.living) {
@@ -134,7 +157,7 @@ void read(std::string_view bytes, BackupReader& reader, const BackupReader::Take
   if (!cells.empty()) {
     add();
   }
-  reader.read(writer.end(), take);
+  pass_on(writer.end());
 }
 
 }  // namespace

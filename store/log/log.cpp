@@ -258,7 +258,9 @@ bool LogStore::was_member() const { return state_->row.end.index.value > 0; }
 
 // The mark allows any cluster first, so that a crash on the way leaves a directory that starts, as
 // a member of the old cluster or of the new one.
-std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster, const Member& self) {
+std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster,
+                                                    const Member& self,
+                                                    const BumpRevision& bump) {
   const Position last = state_->row.end;
   if (last.index.value == 0) {
     return std::nullopt;
@@ -267,11 +269,15 @@ std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster, co
   alone.members[identity().node] = self;
   const HardState hard_state{.term = std::max(state_->row.hard_state.term, last.term).next(),
                              .vote = std::nullopt};
-  Entry entry{.index = last.index.next(),
-              .term = hard_state.term,
-              .chain = {},
-              .payload = encode_command(ChangeConfiguration{std::move(alone)})};
-  entry.chain = chain_after(last.chain, entry.term, entry.payload);
+  std::vector<Entry> entries;
+  for (const Command& command : {Command(ChangeConfiguration{std::move(alone)}), Command(bump)}) {
+    const Position before = entries.empty() ? last : position_of(entries.back());
+    const Payload payload = encode_command(command);
+    entries.push_back({.index = before.index.next(),
+                       .term = hard_state.term,
+                       .chain = chain_after(before.chain, hard_state.term, payload),
+                       .payload = payload});
+  }
   Identity& identity = state_->identity();
   identity.cluster = {};
   try {
@@ -279,7 +285,7 @@ std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster, co
     identity.cluster = cluster;
     Transaction transaction(state_->log->database);
     write_identity_row(state_->log->statements, identity);
-    state_->append({&entry, 1});
+    state_->append(entries);
     state_->row.hard_state = hard_state;
     write_state_row(state_->log->statements, state_->row);
     transaction.commit();
@@ -289,7 +295,7 @@ std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster, co
   }
   Recovered& recovered = state_->log->stored.recovered;
   recovered.hard_state = hard_state;
-  recovered.entries.push_back(std::move(entry));
+  recovered.entries.insert(recovered.entries.end(), entries.begin(), entries.end());
   return last;
 }
 

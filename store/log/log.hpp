@@ -56,9 +56,11 @@ class LogStore {
   bool was_member() const;
 
   // Before take_recovered(): goes on as the only voter of a new cluster, in a term of its own, with
-  // all entries, committed or not. All or nothing. Returns the last entry that was there; nothing,
-  // and nothing is changed, when there was none.
-  std::optional<Position> begin_new_cluster(const ClusterId& cluster, const Member& self);
+  // all entries, committed or not, followed by `bump`. All or nothing. Returns the last entry that
+  // was there; nothing, and nothing is changed, when there was none.
+  std::optional<Position> begin_new_cluster(const ClusterId& cluster,
+                                            const Member& self,
+                                            const BumpRevision& bump);
 
   // One transaction; durable on return. Stops the process if that fails.
   void write(const Write& write);

@@ -10,7 +10,7 @@
 
 namespace graftd {
 
-constexpr std::int64_t log_format = 1;
+constexpr std::int64_t log_format = 2;
 // "grft": `file` and we know whose database it is.
 constexpr std::int64_t log_application_id = 0x67726674;
 

@@ -42,13 +42,11 @@ void check_state_format(Database& database) {
     throw LogDamage("it is no state of graftd");
   }
   const std::int64_t format = database.number_of("PRAGMA user_version");
-  const bool is_known = format == state_format || format == state_format_with_history;
-  if (format > 0 && !is_known) {
-    throw OtherFormat("has format " + std::to_string(format) + ", and this graftd knows formats " +
-                      std::to_string(state_format) + " and " +
-                      std::to_string(state_format_with_history) + " only");
+  if (format > 0 && format != state_format) {
+    throw OtherFormat("has format " + std::to_string(format) + ", and this graftd knows format " +
+                      std::to_string(state_format) + " only");
   }
-  if (!is_known || schema_of(database) != expected_state_schema()) {
+  if (format != state_format || schema_of(database) != expected_state_schema()) {
     throw LogDamage("its tables are not those of a state of graftd");
   }
 }
@@ -135,11 +133,10 @@ std::optional<std::string> read_rows(CheckedState& state, CellLoader& loader) {
 }
 
 void take_history(CheckedState& state) {
-  const std::optional<Counting>& counting = state.row.head.counting;
-  if (counting &&
-      !state.values.continue_history(*counting, std::move(state.pages), std::move(state.leases))) {
-    throw LogDamage("its history from revision " + std::to_string(counting->compacted.value) +
-                    " to " + std::to_string(counting->revision.value) + " has a gap");
+  const Revisions& revisions = state.row.head.revisions;
+  if (!state.values.continue_history(revisions, std::move(state.pages), std::move(state.leases))) {
+    throw LogDamage("its history from revision " + std::to_string(revisions.compacted.value) +
+                    " to " + std::to_string(revisions.revision.value) + " has a gap");
   }
 }
 

@@ -204,9 +204,6 @@ HeadRow StateStore::State::write_head(std::uint64_t generation, const SnapshotHe
               .directory = checked->row.directory,
               .head = head};
   write_head_row(checked->statements, row);
-  if (head.counting && !checked->row.head.counting) {
-    checked->database.execute("PRAGMA user_version=" + std::to_string(state_format_with_history));
-  }
   return row;
 }
 

@@ -9,9 +9,7 @@
 
 namespace graftd {
 
-constexpr std::int64_t state_format = 4;
-// Once there is a history, which older versions could not read; until then they can go on here.
-constexpr std::int64_t state_format_with_history = 5;
+constexpr std::int64_t state_format = 6;
 // "grfs": `file` and we know whose database it is.
 constexpr std::int64_t state_application_id = 0x67726673;
 

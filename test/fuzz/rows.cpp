@@ -18,7 +18,7 @@ void read_command(std::string_view bytes) {
   const auto command = decode_command(bytes);
   const bool whole = read_writes(
       bytes, [](auto...) {}, [](auto) {});
-  ensure(whole == command.has_value() || holds_configuration(bytes) || holds_history(bytes),
+  ensure(whole == command.has_value() || holds_configuration(bytes) || needs_decoding(bytes),
          "what is carried out is what can be read");
   if (!command) {
     return;

@@ -136,12 +136,10 @@ Snapshot Disk::snapshot_to_read() const {
             "the records make the sessions, the leases and the history",
             where);
   }
-  if (snapshot_.counting) {
-    require(
-        snapshot.values.continue_history(*snapshot_.counting, std::move(pages), std::move(leases)),
-        "the history on the disk has no gap",
-        where);
-  }
+  require(
+      snapshot.values.continue_history(snapshot_.revisions, std::move(pages), std::move(leases)),
+      "the history on the disk has no gap",
+      where);
   const Digest digest = state_digest(snapshot.values, snapshot.sessions);
   require(digest == snapshot_.digest, "the changes add up", where);
   return snapshot;
@@ -222,7 +220,7 @@ void Disk::Content::read_records() {
 
 bool Disk::state_is_whole() {
   content_.read_records();
-  return content_.digest + StateMachine::digest_of(snapshot_.counting).value ==
+  return content_.digest + StateMachine::digest_of(snapshot_.revisions).value ==
          snapshot_.digest.value;
 }
 
@@ -315,8 +313,7 @@ std::string difference(const Recovered& found, const Recovered& wanted) {
       found.snapshot.values.size() != wanted.snapshot.values.size()) {
     return "keys";
   }
-  const History* history = found.snapshot.values.history();
-  if (history != nullptr && !(*history == *wanted.snapshot.values.history())) {
+  if (!(found.snapshot.values.history() == wanted.snapshot.values.history())) {
     return "history";
   }
   if (!(found.snapshot.sessions == wanted.snapshot.sessions)) {

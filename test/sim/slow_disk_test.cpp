@@ -22,16 +22,107 @@ std::uint64_t elections_won(Duration write, Duration heartbeat) {
   return cluster.counts.of(Mark::elections);
 }
 
+// A cluster with default timers whose disks can be slowed, and one client that writes in turn to each
+// member.
+struct SlowedCluster {
+  SlowedCluster(std::size_t voters, std::uint64_t seed) : cluster(plan_for(voters, seed)) {
+    cluster.on_death = [](std::size_t) {};
+    cluster.boot();
+    run(std::chrono::seconds(5));
+  }
+
+  static Plan plan_for(std::size_t voters, std::uint64_t seed) {
+    Plan plan;
+    plan.seed = plan.options.seed = seed;
+    plan.voters = voters;
+    plan.pace.write_min = plan.pace.write_max = plan.pace.state_write_max = milliseconds(1);
+    plan.network = {.delay_min = Duration(200), .delay_max = milliseconds(2), .in_order = true};
+    return plan;
+  }
+
+  void run(Duration time) { cluster.schedule.run_until(cluster.schedule.now() + time); }
+
+  // Bit n of `members` stands for member n.
+  void slow_down(unsigned members, Duration fsync) {
+    for (std::size_t n = 0; n < cluster.nodes.size(); ++n) {
+      if ((members >> n & 1U) != 0) {
+        cluster.nodes[n]->pace.write_min = fsync * 9 / 10;
+        cluster.nodes[n]->pace.write_max = fsync;
+      }
+    }
+  }
+
+  // Returns how many of the writes, one every 0.5 s, were acknowledged within etcd's timeout of 5 s.
+  int write(int count) {
+    int acknowledged = 0;
+    for (int i = 0; i < count; ++i) {
+      const auto n = static_cast<std::size_t>(i) % cluster.nodes.size();
+      Node& node = *cluster.nodes[cluster.nodes[n]->running() ? n : (n + 1) % cluster.nodes.size()];
+      cluster.desk.ask(node, PutRequest{{{"key", "value"}}}, std::chrono::seconds(5), [&](const std::optional<Outcome>& outcome) {
+        acknowledged += outcome && std::holds_alternative<Applied>(*outcome) ? 1 : 0;
+      });
+      run(milliseconds(500));
+    }
+    run(std::chrono::seconds(6));
+    return acknowledged;
+  }
+
+  std::uint64_t term() const {
+    Term highest;
+    for (const auto& node : cluster.nodes) {
+      highest = std::max(highest, node->disk().hard_state().term);
+    }
+    return highest.value;
+  }
+
+  Cluster cluster;
+};
+
+// Calls `check` with a new cluster for every nonempty subset of 3 and of 5 members and several disks.
+template <class Check>
+void for_each_slow_subset(Check check) {
+  for (const std::size_t voters : {3U, 5U}) {
+    for (unsigned members = 1; members < 1U << voters; ++members) {
+      for (const int fsync_ms : {300, 700, 1200, 2000}) {
+        INFO("voters=", voters, " slow members=", members, " fsync_ms=", fsync_ms);
+        SlowedCluster slowed(voters, members * 10'000 + static_cast<unsigned>(fsync_ms));
+        slowed.slow_down(members, milliseconds(fsync_ms));
+        check(slowed);
+      }
+    }
+  }
+}
+
 }  // namespace
 
 TEST_CASE("V18: three servers with slow disks elect one leader and keep it") {
-  for (const int write_ms : {1, 50, 150, 200, 400, 600, 1000, 1400}) {
+  for (const int write_ms : {1, 50, 150, 200, 400, 600, 1000, 1400, 2000}) {
     CAPTURE(write_ms);
     const std::uint64_t won = elections_won(milliseconds(write_ms), milliseconds(100));
     CHECK(won > 0);
     CHECK(won <= 3);
   }
   CHECK(elections_won(milliseconds(20), milliseconds(10)) > 0);
+}
+
+TEST_CASE("V18: writes continue when any subset of disks turns slow under a running leader") {
+  for_each_slow_subset([](SlowedCluster& slowed) {
+    const std::uint64_t term = slowed.term();
+    const int acknowledged = slowed.write(60);
+    const std::uint64_t new_terms = slowed.term() - term;
+    CHECK(new_terms <= 2);  // a slow leader may give way to a faster member
+    CHECK(acknowledged >= (new_terms == 0 ? 60 : 50));
+  });
+}
+
+TEST_CASE("V18: a leader is elected within a few terms when any subset of disks is slow") {
+  for_each_slow_subset([](SlowedCluster& slowed) {
+    const std::uint64_t term = slowed.term();
+    slowed.cluster.nodes[slowed.cluster.checker.last_leader().value()]->crash("killed");
+    slowed.run(std::chrono::seconds(20));
+    CHECK(slowed.write(20) >= 18);
+    CHECK(slowed.term() - term <= 4);
+  });
 }
 
 }  // namespace graftd::sim

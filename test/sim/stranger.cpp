@@ -57,7 +57,7 @@ MessageBody any_part(Chance& chance, Term near, Index last) {
 
 MessageBody any_body(Chance& chance, Term near, Index last) {
   const auto happens = [&] { return chance.happens(500'000); };
-  switch (chance.below(8)) {
+  switch (chance.below(9)) {
     case 0:
       return any_append(chance, near, last);
     case 1:
@@ -83,6 +83,8 @@ MessageBody any_body(Chance& chance, Term near, Index last) {
                        .last_term = {any(chance, near.value)}};
     case 6:
       return InstallReply{.transfer = any(chance), .part = any(chance), .match = {any(chance)}};
+    case 7:
+      return WriteInProgress{.waited = Duration(static_cast<std::int64_t>(any(chance))), .round = any(chance)};
     default:
       return ForwardReply{.request = {{any(chance)}, any(chance)}, .outcome = Unknown{"no"}};
   }

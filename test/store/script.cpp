@@ -101,7 +101,7 @@ class Author {
                       .configuration_index = {1},
                       .configuration = {},
                       .digest = state_digest(values_, sessions_),
-                      .counting = {}};
+                      .revisions = values_.revisions()};
     head.configuration.members[node0] = {.role = MemberRole::voter, .raft_address = "h:1"};
     return head;
   }
@@ -112,8 +112,8 @@ class Author {
     }
     saved_ = end_;
     SnapshotHead now = head();
-    add(StateWrite{
-        SaveChanges{std::move(now), values_.take_unsaved().commands, sessions_.take_changes()}});
+    StateMachine::Unsaved unsaved = values_.take_unsaved();
+    add(StateWrite{SaveChanges{std::move(now), std::move(unsaved.commands), take_record_changes(values_, sessions_), std::move(unsaved.counts)}});
   }
 
   void compact() {
@@ -135,6 +135,14 @@ class Author {
       parts.push_back(
           {.first = parts.empty(), .records = {{name, bytes}}, .cells = {}, .head = {}});
     }
+    History::Reader reader = values_.history().read_from_here(values_.revisions().revision);
+    History sent;
+    while (std::optional<History::Page> page = values_.history().read(reader)) {
+      sent.load(page->number, page->bytes);
+      parts.push_back({.first = parts.empty(), .records = {record_of(std::move(*page))}, .cells = {}, .head = {}});
+    }
+    sent.complete({}, reader.up_to);
+    values_.history().go_on_from(sent, reader.up_to);
     values_.open_view(node0);
     while (!values_.view_is_read(node0)) {
       SavePart part{.first = parts.empty(), .records = {}, .cells = {}, .head = {}};

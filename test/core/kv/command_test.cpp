@@ -10,9 +10,12 @@
 namespace graftd::test {
 namespace {
 
+// Enough of them for commands with up to eight puts each.
+std::deque<Counts> counts_for(const CarriedOutCommands& commands) { return std::deque<Counts>(8 * commands.size()); }
+
 std::string text_of(const CarriedOutCommands& commands) {
   std::string text;
-  for (const KeyWrite& write : last_writes(commands)) {
+  for (const KeyWrite& write : last_writes(commands, counts_for(commands))) {
     text += std::string(write.key) + "=" + std::string(write.value.value_or("erased")) + "@" +
             std::to_string(write.revision.value) + " ";
   }
@@ -50,20 +53,19 @@ TEST_CASE("the last writes make the state of now from that of then") {
   std::map<std::string, Versioned> disk;
   std::uint64_t index = 0;
   for (int save = 0; save < 200; ++save) {
-    CarriedOutCommands commands;
     for (std::uint64_t left = random.below(30); left > 0; --left) {
       const std::string key = "key" + std::to_string(random.below(20));
       Command command = Delete{key};
       if (random.below(3) > 0) {
         command = Put{{{key, std::to_string(index)}, {"last", key}}};
       }
-      commands.push_back(at(++index, command));
-      values.apply({index}, commands.back().payload);
+      values.apply({++index}, encode_command(command));
     }
-    for (const KeyWrite& write : last_writes(commands)) {
+    const StateMachine::Unsaved unsaved = values.take_unsaved();
+    for (const KeyWrite& write : last_writes(unsaved.commands, unsaved.counts)) {
       if (write.value) {
         disk.insert_or_assign(std::string(write.key),
-                              Versioned{std::string(*write.value), write.revision});
+                              Versioned{std::string(*write.value), write.revision, write.counts});
       } else {
         disk.erase(std::string(write.key));
       }
@@ -83,7 +85,7 @@ TEST_CASE("however many writes there are, the last of each key is left") {
   for (std::uint64_t index = 1; index <= many; ++index) {
     commands.push_back(at(index, Put{{{"key" + std::to_string(index % keys), "v"}}}));
   }
-  const std::vector<KeyWrite> writes = last_writes(commands);
+  const std::vector<KeyWrite> writes = last_writes(commands, counts_for(commands));
   CHECK(writes.size() == keys);
   for (const KeyWrite& write : writes) {
     CHECK(write.revision.value > many - keys);

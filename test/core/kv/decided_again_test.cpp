@@ -21,9 +21,9 @@ struct First {
 class RepeatingStore {
  public:
   First decide(const KeyTransaction& transaction) {
-    const Revision before = state.counting().value_or(Counting{}).revision;
+    const Revision before = state.revisions().revision;
     const StateMachine::Done done = state.apply({++index_}, encode_command(transaction));
-    const bool changed = done.revision > std::max(before, state.counting()->compacted);
+    const bool changed = done.revision > before;
     return {transaction,
             *done.decision,
             {.revision = done.revision, .held = done.decision->held, .changed = changed}};
@@ -34,7 +34,7 @@ class RepeatingStore {
   }
 
   void forget_all() {
-    state.apply({++index_}, encode_command(CompactHistory{state.counting()->revision}));
+    state.apply({++index_}, encode_command(CompactHistory{state.revisions().revision}));
   }
 
   std::optional<Decision> again(const First& first) const {

@@ -53,9 +53,9 @@ TEST_CASE("L2: keys go with their lease, all in one revision, and those that wer
   store.put("b", lease);
   store.put("c", lease);
   store.put("c", {});
-  const Revision before = store.keys.counting()->revision;
+  const Revision before = store.keys.revisions().revision;
   CHECK(store.end(lease).results == std::vector<OperationResult>{KeysErased{2}});
-  CHECK(store.keys.counting()->revision == before.next());
+  CHECK(store.keys.revisions().revision == before.next());
   CHECK(store.keys.find("a") == nullptr);
   CHECK(store.keys.find("c") != nullptr);
   CHECK(store.keys.leases().all().empty());
@@ -64,13 +64,13 @@ TEST_CASE("L2: keys go with their lease, all in one revision, and those that wer
 TEST_CASE("a lease alone has no revision, and each has a name of its own") {
   LeasedStore store;
   const LeaseId first = store.grant();
-  const Revision before = store.keys.counting()->revision;
+  const Revision before = store.keys.revisions().revision;
   std::vector<Operation> chosen;
   chosen.emplace_back(GrantLease{{first.value + 2}, seconds(1)});
   store.apply(std::move(chosen));
   const LeaseId next = store.grant();  // the entry's own number is taken
   CHECK(next.value == first.value + 3);
-  CHECK(store.keys.counting()->revision == before);
+  CHECK(store.keys.revisions().revision == before);
 }
 
 TEST_CASE("a transaction with a lease that is not there, or there already, does nothing at all") {
@@ -128,7 +128,7 @@ TEST_CASE("leases and what is tied to them come back from their records") {
   for (const Cell& cell : store.keys.read({beginning_with("")}).cells) {
     loaded.load(cell.key, cell.versioned);
   }
-  CHECK(loaded.continue_history(*store.keys.counting(), std::move(pages), std::move(leases)));
+  CHECK(loaded.continue_history(store.keys.revisions(), std::move(pages), std::move(leases)));
   CHECK(loaded.leases() == store.keys.leases());
   CHECK(loaded.leases().find(kept)->keys.contains("a"));
   CHECK(loaded.digest() == store.keys.digest());

@@ -23,7 +23,7 @@ class Store {
 
   void compact(Revision to) { state.apply({++index_}, encode_command(CompactHistory{to})); }
 
-  Revision now() const { return state.counting()->revision; }
+  Revision now() const { return state.revisions().revision; }
 
   std::string value_of(const std::string& key) const {
     const Versioned* found = state.find(key);
@@ -103,11 +103,8 @@ TEST_CASE("a transaction reads what was behind several keys that it has written"
   CHECK(store.decide({ReadKeys{.keys = only("a"), .at = store.now().next()}}).flaw ==
         Flaw::not_yet);
   store.compact(store.now());
-  // Servers may differ in what they still know: it must not decide what is written.
-  const Decision late = store.decide({ReadKeys{.keys = only("a"), .at = then}, KeyValue{"a", "3"}});
-  CHECK(std::holds_alternative<PastForgotten>(late.results.at(0)));
-  CHECK(store.value_of("a") == "3");
-  CHECK(store.state.reads_forgotten({.then = {ReadKeys{.keys = only("a"), .at = then}}}));
+  CHECK(store.decide({ReadKeys{.keys = only("a"), .at = then}, KeyValue{"a", "3"}}).flaw == Flaw::compacted);
+  CHECK(store.value_of("a") == "2");
 }
 
 TEST_CASE("keys are counted now and as they were, whatever is told of them") {
@@ -135,14 +132,15 @@ TEST_CASE("a long past is forgotten at once, and dropped bit by bit") {
     store.decide({KeyValue{"a", std::to_string(write)}});
   }
   store.compact(store.now());
-  History& history = *store.state.history();
+  History& history = store.state.history();
   CHECK(history.compacted() == store.now());
+  CHECK_FALSE(history.discard_compacted());
   CHECK(history.size() == writes - History::dropped_at_once_max);
   CHECK(store.state.read({only("a"), 0, store.now()}).cells.size() == 1);
-  CHECK_FALSE(history.forget_some());
-  while (!history.forget_some()) {
+  CHECK_FALSE(history.discard_compacted());
+  while (!history.discard_compacted()) {
   }
-  CHECK(history.size() == 0);
+  CHECK(history.size() == 1);  // a watch may start at the compacted revision
   store.decide({KeyValue{"a", "again"}});
   CHECK(store.state.read({only("a"), 0, store.now().prev()}).cells.at(0).versioned.value ==
         std::to_string(writes - 1));

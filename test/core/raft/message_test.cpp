@@ -18,10 +18,10 @@ std::vector<MessageBody> one_of_each() {
                     .configuration_index = {4},
                     .configuration = {},
                     .digest = {0xfedcba9876543210U},
-                    .counting = {}};
+                    .revisions = {}};
   head.configuration.members[{"n1"}] = member;
   SnapshotHead counted = head;
-  counted.counting = {.revision = {900}, .compacted = {300}};
+  counted.revisions = {.revision = {900}, .compacted = {300}};
   const Cell cell{"k", {"v", {7}, {{5}, 2}}};
   KeyTransaction transaction;
   transaction.comparisons = {{only("k"), KeyField::value, Relation::less, "v", 0},
@@ -51,6 +51,8 @@ std::vector<MessageBody> one_of_each() {
       VoteReply{true, true, {7}, {3}},
       VoteReply{false, false, {}, {}},
       TimeoutNow{},
+      WriteInProgress{.waited = Duration(700'000), .round = 3},
+      ForwardRequest{RenewRequest{{4}}, Duration(9), AuthGuard{{7}, {{only("a"), beginning_with("")}}}},
       ForwardRequest{GetRequest{"key", ReadLevel::linearizable}, Duration(1000)},
       ForwardRequest{PutRequest{{{"a", "1"}, {"b", std::string("\xff\0", 2)}}}, Duration(-5)},
       ForwardRequest{DeleteRequest{"gone"}, Duration(1)},

@@ -22,8 +22,8 @@ class GatedNode {
              {.now = [this] { return start().mono + passed; },
               .wall = [this] { return start().wall + passed; },
               .ask =
-                  [this](Request request, Instant deadline, AskedBy, TakeAnswer done) {
-                    post([=, this] { ask_replica(request, deadline, done); });
+                  [this](Request request, Instant deadline, const AskedBy& by, TakeAnswer done) {
+                    post([=, this] { ask_replica(request, deadline, by.guard, done); });
                   },
               .post = [this](std::function<void()> later) { post(std::move(later)); }}),
         server_(bootstrap({"n0"}, voter_at("h:1"))) {
@@ -70,10 +70,10 @@ class GatedNode {
     has_post_.notify_one();
   }
 
-  void ask_replica(const Request& request, Instant deadline, const TakeAnswer& done) {
+  void ask_replica(const Request& request, Instant deadline, const std::optional<AuthGuard>& guard, const TakeAnswer& done) {
     requests.push_back(request);
     waiting_.emplace(++asked_, done);
-    const Effects out = server_.step(start(), ClientRequest{{asked_}, request, deadline, ""});
+    const Effects out = server_.step(start(), ClientRequest{{asked_}, request, deadline, "", guard});
     for (const Answer& answer : out.answers) {
       if (auto asked = waiting_.extract(answer.id.value)) {
         asked.mapped()(answer);

@@ -117,7 +117,10 @@ TEST_CASE_FIXTURE(Shop, "a node that has missed a revocation writes nothing for 
   SUBCASE("a new token holds at once") {
     CHECK(is_done(ask(bearing("2.secret"), DeleteRequest{"shop/a"})));
   }
-  SUBCASE("the old one ends within a second") { passed += Gate::confirmed_for; }
+  SUBCASE("the old one reads nothing either") {
+    CHECK(is(ask(bearing("1.secret"), GetRequest{"shop/a"}), ErrorCode::unauthenticated));
+  }
+  SUBCASE("the old one ends at once") {}
   CHECK(is(ask(bearing("1.secret"), DeleteRequest{"shop/a"}), ErrorCode::unauthenticated));
 }
 
@@ -163,6 +166,65 @@ TEST_CASE_FIXTURE(Shop, "a lease is no way to the keys of others") {
       CHECK((is_own ? is_done(told) : is(told, ErrorCode::forbidden)));
     }
   }
+}
+
+TEST_CASE_FIXTURE(Shop, "a lease is authorized by the keys that it has when the request takes effect") {
+  const LeaseId id{77};
+  const auto till = visit(named("till"), Need::keys);
+  for (const Request& request : {doing(EndLease{id}), doing(KeyValue{"shop/b", "", id}), Request(RenewRequest{id})}) {
+    // The lease does not exist when the request is authorized, but does when it reaches the replica.
+    const KeyTransaction grant{.then = {GrantLease{id, 1min}, KeyValue{"bank", "1", id}}};
+    gate.outlets().ask(TransactionRequest{grant}, far, {}, [](const Answer&) {});
+    Outcome outcome;
+    gate.ask(till.get(), Request(request), far, {}, [&](const Answer& it) { outcome = it.outcome; });
+    work();
+    CHECK(is(outcome, ErrorCode::forbidden));
+    CHECK(std::holds_alternative<Found>(ask(named("ann"), GetRequest{"bank"})));
+    REQUIRE(is_done(ask(named("ann"), doing(EndLease{id}))));
+  }
+}
+
+TEST_CASE_FIXTURE(Shop, "a permission that this member has not applied yet is not denied") {
+  REQUIRE(is(ask(named("till"), DeleteRequest{"bank"}), ErrorCode::forbidden));
+  Roster roster = visited_shop();
+  roster.roles["shop"].grants.push_back({only("bank"), true, true});
+  decide_elsewhere(roster);
+  CHECK(is_done(ask(named("till"), DeleteRequest{"bank"})));
+}
+
+TEST_CASE_FIXTURE(Shop, "lease IDs are random and exact in JSON") {
+  std::set<std::uint64_t> high_bits;
+  for (int i = 0; i < 20; ++i) {
+    const auto decided = std::get<Decided>(ask(named("ann"), doing(GrantLease{{}, 1min})));
+    const LeaseId id = std::get<LeaseGranted>(decided.decision.results.at(0)).id;
+    CHECK(id.value < json_safe_limit);
+    high_bits.insert(id.value >> 20U);
+  }
+  CHECK(high_bits.size() > 15);
+}
+
+TEST_CASE_FIXTURE(Shop, "without authentication, a node with TLS serves only callers with a certificate") {
+  decide_elsewhere(Roster{});
+  for (const Need need : {Need::keys, Need::observe, Need::user, Need::admin}) {
+    CHECK(is(ask({}, GetRequest{"a"}, need), ErrorCode::unauthenticated));
+    CHECK(is(ask(bearing("1.secret"), GetRequest{"a"}, need), ErrorCode::unauthenticated));
+    CHECK(is_done(ask(named("anyone"), GetRequest{"a"}, need)));
+  }
+}
+
+TEST_CASE_FIXTURE(Shop, "only a client certificate creates the first user") {
+  decide_elsewhere(Roster{});
+  const auto creates = [&](const Certified& certificate) {
+    const Visitor who{.certified = std::make_shared<Certified>(certificate)};
+    bool is_created = false;
+    change_roster({visit(who, Need::admin), far, [](const Outcome&) {}},
+                  [](Roster& roster) { return set_user(roster, "first", {"admin"}); }, [&] { is_created = true; });
+    work();
+    return is_created;
+  };
+  CHECK_FALSE(creates({.name = "vizor", .server = true}));
+  CHECK_FALSE(creates({.name = "n1", .member = true}));
+  CHECK(creates({.name = "ann"}));
 }
 
 TEST_CASE_FIXTURE(Shop, "not even an administrator reaches the roster as a key") {

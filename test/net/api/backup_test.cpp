@@ -14,7 +14,7 @@ namespace {
 
 StatusReport store_with(std::uint64_t compacted, std::uint64_t history_percent) {
   StatusReport status;
-  status.counting = Counting{.revision = {500}, .compacted = {compacted}};
+  status.revisions = Revisions{.revision = {500}, .compacted = {compacted}};
   status.history_percent = history_percent;
   return status;
 }

@@ -56,11 +56,12 @@ TEST_CASE("the changes of a revision come together, as events or as lines") {
   const std::string eight =
       R"({"revision":8,"changes":[{"key":"c","value_base64":"/w==","revision":8,"created":8,)"
       R"("version":1}]})";
-  CHECK(render_events({.lines = true}, told) == seven + "\n" + eight + "\n");
-  CHECK(render_events({}, told) ==
+  CHECK(render_events({.lines = true}, told, {9}) == seven + "\n" + eight + "\n");
+  CHECK(render_events({}, told, {9}) ==
         "id: 7\ndata: " + seven + "\n\n" + "id: 8\ndata: " + eight + "\n\n");
-  CHECK(render_events({.lines = true}, {{}, {10}}) == "{\"revision\":9}\n");
-  CHECK(render_events({}, {{}, {10}}) == "id: 9\n\n");
+  CHECK(render_events({.lines = true}, {{}, {10}}, {9}) == "{\"revision\":9}\n");
+  CHECK(render_events({}, {{}, {10}}, {9}) == "id: 9\n\n");
+  CHECK(render_events({}, {{}, {1000}}, {9}) == "id: 9\n\n");  // from a future revision
 }
 
 TEST_CASE("the answer says what it is, and a stream why it ends") {

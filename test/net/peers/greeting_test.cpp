@@ -115,30 +115,7 @@ TEST_CASE("who speaks too old a version is refused with both versions") {
   bytes[12] = 2;
   const auto decoded = decode_greeting(bytes);
   REQUIRE(std::holds_alternative<Refusal>(decoded));
-  CHECK(std::get<Refusal>(decoded).why.find("versions, 2 and 3 to 5") != std::string::npos);
-}
-
-TEST_CASE("version 3 is spoken as it was") {
-  Greeting greeting = greeting_from(node1, {"node0"});
-  greeting.speaks = 3;
-  std::string bytes;
-  encode_greeting(greeting, bytes);
-  using namespace std::string_literals;
-  CHECK(bytes ==
-        "graftd peer \x03\x01"
-        "A\x05node1\x0b\0\0\0\0\0\0\0\x01\x05node0"s);
-  const auto decoded = decode_greeting(bytes);
-  REQUIRE(std::holds_alternative<Greeting>(decoded));
-  CHECK(std::get<Greeting>(decoded) == greeting);
-
-  std::string answer;
-  encode_answer({.verdict = Verdict::refused, .refusal = "no", .directory = {7}}, answer, 3);
-  CHECK(answer == "graftd peer \x02no\x07\0\0\0\0\0\0\0"s);
-  const auto read = decode_answer(answer);
-  REQUIRE(read);
-  CHECK(read->speaks == 3);
-  CHECK(read->refusal == "no");
-  CHECK(read->directory == DirectoryId{7});
+  CHECK(std::get<Refusal>(decoded).why.find("versions, 2 and 6 to 6") != std::string::npos);
 }
 
 TEST_CASE("ids that would spoil a log line are malformed") {

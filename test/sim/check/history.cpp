@@ -80,9 +80,7 @@ void ClientHistory::check(const std::vector<Entry>& log) const {
   check_transactions(effects);
   KeyModel model;
   std::vector<KeyModel::Told> told;
-  const bool has_history =
-      std::ranges::any_of(log, [](const Entry& entry) { return holds_history(entry.payload); });
-  for (std::size_t i = 0; has_history && i < log.size(); ++i) {
+  for (std::size_t i = 0; i < log.size(); ++i) {
     told.push_back(model.carry_out(log[i], effects[i].command, effects[i].carried_out));
   }
   require(model.leases() == 0, "a lease whose holder is silent ends (L2)", [&] {
@@ -126,7 +124,7 @@ void ClientHistory::check_each_once(const std::vector<Effect>& log) const {
 }
 
 // Each writes a value of its own, so two alike are one that was carried out twice. Those that write
-// nothing are by servers: they want the store to count, or a lease to end.
+// nothing are by servers: they end an expired lease.
 void ClientHistory::check_transactions(const std::vector<Effect>& log) const {
   std::set<std::string> written;
   for (const Effect& effect : log) {

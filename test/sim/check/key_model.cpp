@@ -92,7 +92,13 @@ Decision KeyModel::carry_out(const KeyTransaction& transaction, Doing& doing) co
 
 OperationResult KeyModel::carry_out(const Operation& operation, Doing& doing) const {
   const auto erase = [&](const auto& is_meant) {
-    return KeysErased{std::erase_if(doing.keys, is_meant)};
+    return KeysErased{std::erase_if(doing.keys, [&](const auto& item) {
+      const bool is_erased = is_meant(item);
+      if (is_erased) {
+        doing.changed.push_back(item.first);
+      }
+      return is_erased;
+    })};
   };
   const auto expect = [&](bool is_so, Flaw flaw) { doing.flaw = is_so ? doing.flaw : flaw; };
   return std::visit(
@@ -103,11 +109,13 @@ OperationResult KeyModel::carry_out(const Operation& operation, Doing& doing) co
             expect(tied.lease == LeaseId{} || doing.leases.contains(tied.lease),
                    Flaw::lease_missing);
             put(doing.keys, tied, doing.at);
+            doing.changed.push_back(it.key);
             return std::monostate{};
           },
           [&](const ChangeKey& it) -> OperationResult {
             expect(doing.keys.contains(it.key), Flaw::key_missing);
             const Versioned old = doing.keys[it.key];
+            doing.changed.push_back(it.key);
             put(doing.keys,
                 {it.key, it.value.value_or(old.value), it.lease.value_or(old.counts.lease)},
                 doing.at);
@@ -130,6 +138,7 @@ OperationResult KeyModel::carry_out(const Operation& operation, Doing& doing) co
           },
           [&](const ReadKeys& it) -> OperationResult {
             expect(it.at <= last_, Flaw::not_yet);
+            expect(it.at == Revision{} || it.at >= compacted_, Flaw::compacted);
             return listing_of(it.at == Revision{} ? doing.keys : *at(it.at), it);
           },
           [&](const InnerTransaction& it) -> OperationResult {
@@ -143,7 +152,8 @@ Decision KeyModel::decide(Keys& keys,
                           LeasesGiven& leases,
                           const KeyTransaction& transaction,
                           Revision at,
-                          Index index) const {
+                          Index index,
+                          std::vector<std::string>& changed) const {
   const Keys keys_before = keys;
   const LeasesGiven leases_before = leases;
   Doing doing{.before = keys_before, .keys = keys, .leases = leases, .at = at, .index = index};
@@ -153,52 +163,39 @@ Decision KeyModel::decide(Keys& keys,
     keys = keys_before;
     leases = leases_before;
     decision.results.clear();
+  } else {
+    changed = std::move(doing.changed);
   }
   return decision;
 }
 
-namespace {
-
-bool changes_keys(const Decision& decision) {
-  return std::ranges::any_of(decision.results, [](const OperationResult& result) {
-    const auto* gone = std::get_if<KeysErased>(&result);
-    const auto* inner = std::get_if<InnerDecision>(&result);
-    return gone != nullptr    ? gone->keys > 0
-           : inner != nullptr ? changes_keys(inner->one.front())
-                              : std::holds_alternative<std::monostate>(result);
-  });
-}
-
-}  // namespace
-
 KeyModel::Told KeyModel::carry_out(const Entry& entry, const Command& command, bool counts) {
-  const bool needs_history = counts && (std::holds_alternative<KeyTransaction>(command) ||
-                                        std::holds_alternative<CompactHistory>(command));
-  if (needs_history && !has_history_) {
-    has_history_ = true;
-    last_ = {entry.index.value - 1};
+  if (!counts) {
+    return {.revision = last_, .decision = {}};
   }
-  const Revision at = has_history_ ? last_.next() : Revision{entry.index.value};
-  Keys keys = steps_.empty() ? Keys{} : std::prev(steps_.end())->second.keys;
-  bool changes = false;
+  const Revision at = last_.next();
+  Keys keys = *this->at(last_);
+  std::vector<std::string> changed;
   Told told;
-  if (const auto* pairs = std::get_if<Put>(&command); pairs != nullptr && counts) {
+  if (const auto* pairs = std::get_if<Put>(&command)) {
     for (const KeyValue& pair : pairs->pairs) {
       put(keys, pair, at);
-      changes = true;
+      changed.push_back(pair.key);
     }
-  } else if (const auto* erased = std::get_if<Delete>(&command); erased != nullptr && counts) {
-    changes = keys.erase(erased->key) > 0;
-  } else if (const auto* transaction = std::get_if<KeyTransaction>(&command);
-             transaction != nullptr && counts) {
-    told.decision = decide(keys, leases_, *transaction, at, entry.index);
-    changes = changes_keys(*told.decision);
+  } else if (const auto* erased = std::get_if<Delete>(&command);
+             erased != nullptr && keys.erase(erased->key) > 0) {
+    changed.push_back(erased->key);
+  } else if (const auto* transaction = std::get_if<KeyTransaction>(&command)) {
+    told.decision = decide(keys, leases_, *transaction, at, entry.index, changed);
+  } else if (const auto* compaction = std::get_if<CompactHistory>(&command);
+             compaction != nullptr && compaction->to <= last_) {
+    compacted_ = std::max(compacted_, compaction->to.value_or(last_));
   }
-  if (changes) {
+  if (!changed.empty()) {
     last_ = at;
-    steps_.insert_or_assign(at, Step{entry.index, std::move(keys)});
+    steps_.insert_or_assign(at, Step{entry.index, std::move(keys), std::move(changed)});
   }
-  told.revision = has_history_ ? last_ : Revision{};
+  told.revision = last_;
   return told;
 }
 
@@ -217,13 +214,11 @@ std::vector<KeyEvent> KeyModel::events(const WatchRequest& watch,
   for (auto step = steps_.lower_bound(from); step != steps_.end() && step->first < next; ++step) {
     const Keys& before = *at(step->first.prev());
     const Keys& now = step->second.keys;
-    Keys all = now;
-    all.insert(before.begin(), before.end());
-    for (const auto& [key, some] : all) {
+    for (const std::string& key : step->second.changed) {
       const auto was = before.find(key);
       const auto is = now.find(key);
       const bool is_gone = is == now.end();
-      if (is_in(watch.keys, key) && (is_gone || is->second.revision == step->first)) {
+      if (is_in(watch.keys, key)) {
         events.push_back({.key = key, .at = step->first, .now = {}, .before = {}});
         events.back().now = is_gone ? std::nullopt : std::optional(is->second);
         if (watch.with_before && was != before.end()) {
@@ -237,15 +232,12 @@ std::vector<KeyEvent> KeyModel::events(const WatchRequest& watch,
 
 Index KeyModel::index_of(Revision revision) const {
   const auto step = steps_.find(revision);
-  return !has_history_          ? Index{revision.value}
-         : step == steps_.end() ? Index{}
-                                : step->second.index;
+  return step == steps_.end() ? Index{} : step->second.index;
 }
 
 namespace {
 
-// Of a store that counts: the last revision that the answer shows or made. Nothing: it does not
-// say, or shows the past on purpose.
+// Returns the store revision that a write or a linearizable read reports, if it reports one.
 std::optional<Revision> revision_told(const AskedOfKeys& it) {
   if (const auto* applied = std::get_if<Applied>(it.outcome)) {
     return applied->revision == Revision{} ? std::nullopt : std::optional(applied->revision);
@@ -255,26 +247,11 @@ std::optional<Revision> revision_told(const AskedOfKeys& it) {
   }
   const auto* listed = std::get_if<Listed>(it.outcome);
   const auto* list = std::get_if<ListRequest>(it.request);
-  const bool is_new =
-      list != nullptr && list->at == Revision{} && list->level == ReadLevel::linearizable;
-  return listed != nullptr && is_new ? std::optional(listed->revision) : std::nullopt;
+  const bool is_new = list != nullptr && list->level == ReadLevel::linearizable;
+  return listed != nullptr && is_new ? std::optional(listed->current) : std::nullopt;
 }
 
 std::string text_of(Revision revision) { return "revision " + std::to_string(revision.value); }
-
-// Who has forgotten what was to be read says so, and has done all else.
-bool agree(const Decision& wanted, const Decision& told) {
-  const auto same = [](const OperationResult& a, const OperationResult& b) {
-    const auto* inner = std::get_if<InnerDecision>(&a);
-    const auto* told_inner = std::get_if<InnerDecision>(&b);
-    return std::holds_alternative<PastForgotten>(b) ||
-           (inner != nullptr && told_inner != nullptr
-                ? agree(inner->one.front(), told_inner->one.front())
-                : a == b);
-  };
-  return wanted.held == told.held && wanted.flaw == told.flaw &&
-         std::ranges::equal(wanted.results, told.results, same);
-}
 
 void check_answer(const std::vector<Entry>& log,
                   const KeyModel& model,
@@ -293,7 +270,7 @@ void check_answer(const std::vector<Entry>& log,
             where);
     const KeyModel::Told& wanted = told[decided->index.value - 1];
     require(wanted.revision == decided->revision, "a write counts once (H1)", where);
-    require(wanted.decision && agree(*wanted.decision, decided->decision),
+    require(wanted.decision == decided->decision,
             "a transaction is decided by the state before its entry (H2)",
             where);
   } else if (const auto* watched = std::get_if<Watched>(it.outcome)) {

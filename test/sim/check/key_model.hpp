@@ -19,7 +19,7 @@ class KeyModel {
   using Keys = std::map<std::string, Versioned>;
 
   struct Told {
-    Revision revision;                 // after the entry; 0: the store does not count yet
+    Revision revision;                 // after the entry
     std::optional<Decision> decision;  // of a transaction
   };
 
@@ -44,6 +44,7 @@ class KeyModel {
   struct Step {
     Index index;
     Keys keys;
+    std::vector<std::string> changed;  // in the order of the operations
   };
 
   using LeasesGiven = std::map<LeaseId, Duration>;
@@ -57,6 +58,7 @@ class KeyModel {
     Index index;
     LeaseId granted{};
     Flaw flaw = Flaw::none;
+    std::vector<std::string> changed{};
   };
 
   static void put(Keys& keys, const KeyValue& pair, Revision at);
@@ -67,10 +69,11 @@ class KeyModel {
                   LeasesGiven& leases,
                   const KeyTransaction& transaction,
                   Revision at,
-                  Index index) const;
+                  Index index,
+                  std::vector<std::string>& changed) const;
 
-  Revision last_;
-  bool has_history_ = false;
+  Revision last_{1};
+  Revision compacted_;
   LeasesGiven leases_;
   std::map<Revision, Step> steps_;
 };

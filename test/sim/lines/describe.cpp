@@ -169,6 +169,8 @@ std::string describe_body(const VoteReply& it) {
   return std::string(it.pre ? "pre-vote " : "vote ") + (it.granted ? "granted" : "refused");
 }
 
+std::string describe_body(const WriteInProgress&) { return "write in progress"; }
+
 std::string describe_body(const TimeoutNow&) { return "campaign now"; }
 
 std::string in_session(const std::optional<SessionKey>& key) {
@@ -192,8 +194,14 @@ std::string describe_command(const ChangeConfiguration& change) {
 }
 
 std::string describe_command(const CompactHistory& it) {
-  return "compact to revision " + std::to_string(it.to.value);
+  return "compact to " + (it.to ? "revision " + std::to_string(it.to->value) : "the current revision");
 }
+
+std::string describe_command(const LeaseCheckpoint& it) {
+  return "checkpoint of " + std::to_string(it.deadlines.size()) + " leases";
+}
+
+std::string describe_command(const BumpRevision&) { return "bump the revision"; }
 
 std::string describe_range(const KeyRange& keys) {
   return keys == only(keys.from) ? keys.from : keys.from + ".." + keys.to.value_or("");

@@ -346,22 +346,23 @@ TEST_CASE("a new cluster is begun with all entries, one voter, another id and a 
     CHECK(LogStore::held_node(directory) == node0);
     LogStore log = LogStore::open(directory, node0);
     CHECK(log.was_member());
-    const std::optional<Position> last = log.begin_new_cluster({"new"}, alone);
+    const std::optional<Position> last = log.begin_new_cluster({"new"}, alone, {.by = 7});
     REQUIRE(last.has_value());
     CHECK(last->index == Index{3});
     CHECK(log.identity().cluster == ClusterId{"new"});
-    CHECK(log.take_recovered().entries.size() == 4);
+    CHECK(log.take_recovered().entries.size() == 5);
   }
   DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
   CHECK(log.identity().cluster == ClusterId{"new"});
   const Recovered recovered = log.take_recovered();
   CHECK(recovered.hard_state == HardState{{8}, std::nullopt});
-  REQUIRE(recovered.entries.size() == 4);
+  REQUIRE(recovered.entries.size() == 5);
   CHECK(recovered.entries.back().term == Term{8});
   Configuration only;
   only.members[node0] = alone;
-  CHECK(decode_command(recovered.entries.back().payload) == Command(ChangeConfiguration{only}));
+  CHECK(decode_command(recovered.entries.at(3).payload) == Command(ChangeConfiguration{only}));
+  CHECK(decode_command(recovered.entries.at(4).payload) == Command(BumpRevision{.by = 7}));
 }
 
 TEST_CASE("a directory without an entry begins no new cluster, and stays as it is") {
@@ -370,7 +371,7 @@ TEST_CASE("a directory without an entry begins no new cluster, and stays as it i
   DataDirectory directory(path);
   LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
   CHECK_FALSE(log.was_member());
-  CHECK_FALSE(log.begin_new_cluster({"new"}, alone).has_value());
+  CHECK_FALSE(log.begin_new_cluster({"new"}, alone, {.by = 7}).has_value());
   CHECK(log.identity().cluster == new_identity("node0").cluster);
   const Scratch empty;
   DataDirectory nobody(empty / "nobody");
@@ -392,7 +393,7 @@ TEST_CASE("a crash while a new cluster is begun leaves a directory that starts")
   DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
   CHECK(log.identity().cluster == ClusterId{"old"});
-  CHECK(log.begin_new_cluster({"new"}, alone).has_value());
+  CHECK(log.begin_new_cluster({"new"}, alone, {.by = 7}).has_value());
 }
 
 }  // namespace graftd::test

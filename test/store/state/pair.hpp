@@ -37,7 +37,7 @@ struct Pair {
                       .configuration_index = {1},
                       .configuration = {},
                       .digest = state_digest(values, sessions),
-                      .counting = values.counting()};
+                      .revisions = values.revisions()};
     head.configuration.members[node0] = {.role = MemberRole::voter, .raft_address = "h:1"};
     return head;
   }
@@ -57,15 +57,13 @@ struct Pair {
       parts.push_back(
           {.first = parts.empty(), .records = {{name, bytes}}, .cells = {}, .head = {}});
     }
-    if (const History* history = values.history()) {
-      History::Reader reader = history->read_from_here(values.counting()->revision);
-      while (std::optional<History::Page> page = history->read(reader)) {
+      History::Reader reader = values.history().read_from_here(values.revisions().revision);
+      while (std::optional<History::Page> page = values.history().read(reader)) {
         parts.push_back({.first = parts.empty(),
                          .records = {record_of(std::move(*page))},
                          .cells = {},
                          .head = {}});
       }
-    }
     values.open_view(node0);
     while (!values.view_is_read(node0)) {
       SavePart part{.first = parts.empty(), .records = {}, .cells = {}, .head = {}};
@@ -109,10 +107,8 @@ inline void check_same(const Snapshot& found, const Pair& wanted) {
   CHECK(found.values.digest() == wanted.values.digest());
   CHECK(found.sessions == wanted.sessions);
   CHECK(found.values.size() == wanted.values.size());
-  CHECK(found.values.counting() == wanted.values.counting());
-  if (const History* history = wanted.values.history()) {
-    CHECK(*found.values.history() == *history);
-  }
+  CHECK(found.values.revisions() == wanted.values.revisions());
+  CHECK(found.values.history() == wanted.values.history());
 }
 
 }  // namespace graftd::test

@@ -65,7 +65,7 @@ void some_writes(Pair& pair, Random& random, bool with_history = false) {
                  EraseKeys{beginning_with("key" + std::to_string(random.below(10)))}};
       pair.apply(it);
       if (random.below(9) == 0) {
-        pair.apply(CompactHistory{{pair.values.counting()->revision.value - random.below(50)}});
+        pair.apply(CompactHistory{Revision{pair.values.revisions().revision.value - random.below(50)}});
       }
       continue;
     }
@@ -108,12 +108,9 @@ TEST_CASE("D10: the state is the same before, in and after each step of a merge"
     CHECK(life.stored(runs_there) == 1);
     const std::uint64_t small = life.stored(writes_there);
     CHECK(small > 0);
-    if (life.pair.values.counting()) {  // then large ones have their counts in the run
-      CHECK(small <= life.pair.values.size());
-      CHECK(small + life.stored(cells_there) >= life.pair.values.size());
-    } else {
-      CHECK(small + life.stored(cells_there) == life.pair.values.size());
-    }
+    // Keys with large values are cells, and have their counts in the run.
+    CHECK(small <= life.pair.values.size());
+    CHECK(small + life.stored(cells_there) >= life.pair.values.size());
   }
 }
 

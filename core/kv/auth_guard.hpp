@@ -1,0 +1,28 @@
+#pragma once
+
+#include "core/bytes.hpp"
+#include "core/kv/transaction.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace graftd {
+
+// The part of an authorization decision that depends on replicated state. The member that takes a
+// request authorizes it against the users and roles that it has applied, and attaches a guard. The
+// guard is checked against the state in which the request takes effect: when its entry is applied,
+// or when its read is served.
+struct AuthGuard {
+  // The modification revision of the users and roles (roster_key) that were used; 0 if there were
+  // none. If they have changed since, the request is rejected and must be authorized again.
+  Revision auth_revision{};
+  // The request may use a lease only if all keys of that lease are in these ranges. With nullopt it
+  // may use any lease.
+  std::optional<std::vector<KeyRange>> lease_keys{};
+  bool operator==(const AuthGuard&) const = default;
+};
+
+void write_guard(ByteWriter& out, const AuthGuard& guard);
+AuthGuard read_guard(ByteReader& in);
+
+}  // namespace graftd

@@ -1,0 +1,113 @@
+#include "core/replica/leases.hpp"
+
+#include <doctest/doctest.h>
+
+namespace graftd {
+namespace {
+
+using namespace std::chrono_literals;
+
+// One lease of 6 s under a series of leaders, whose entries are committed at once.
+struct LeaseUnderLeaders {
+  LeaseUnderLeaders() {
+    lessor.start(leases, now);
+    leases.grant(id, 6s, applied);
+    lessor.grant(id, 6s);
+  }
+
+  void elect() { lessor.start(leases, now); }
+
+  void commit(const std::optional<LeaseCheckpoint>& checkpoint) {
+    if (checkpoint) {
+      leases.apply(*checkpoint);
+      applied = applied.next();
+    }
+  }
+
+  void run(Duration time, bool has_quorum = true) {
+    for (const Instant end = now + time; now < end && !has_expired;) {
+      now += 50ms;
+      lessor.advance(now, has_quorum);
+      has_expired = !lessor.take_expired(1).empty();
+      commit(lessor.take_checkpoint(applied, applied.next()));
+    }
+  }
+
+  void renew() { commit(lessor.renew(id, *leases.find(id), applied)); }
+
+  const LeaseId id{9};
+  Options options;
+  Lessor lessor{options};
+  Leases leases;
+  Instant now{};
+  Index applied{1};
+  bool has_expired = false;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(LeaseUnderLeaders, "L2: a silent lease expires although leaders keep changing") {
+  Duration term = 300ms;
+  SUBCASE("three times a second") {}
+  SUBCASE("every second") { term = 1s; }
+  SUBCASE("every three seconds") { term = 3s; }
+  SUBCASE("just before it would expire") { term = 5900ms; }
+  while (!has_expired && now < Instant(1min)) {
+    run(term);
+    elect();
+  }
+  CHECK(now >= Instant(6s));
+  CHECK(now <= Instant(12s));
+}
+
+TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a keep-alive after a checkpoint holds under the next leader") {
+  run(5s);
+  REQUIRE(leases.find(id)->deadline != Duration{});
+  renew();
+  elect();
+  run(5900ms);
+  CHECK_FALSE(has_expired);
+  run(200ms);
+  CHECK(has_expired);
+}
+
+TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a keep-alive also clears a checkpoint that is not applied yet") {
+  std::optional<LeaseCheckpoint> proposed;
+  while (!proposed) {
+    lessor.advance(now += 50ms, true);
+    proposed = lessor.take_checkpoint(applied, applied.next());
+  }
+  CHECK(lessor.renew(id, *leases.find(id), applied).has_value());
+  CHECK(lessor.renew(id, *leases.find(id), applied).has_value());
+}
+
+TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: time without a quorum and pauses of the leader do not count") {
+  run(1min, false);
+  now += 1min;
+  run(5s);
+  CHECK_FALSE(has_expired);
+}
+
+TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a holder has time to find the new leader") {
+  run(5900ms);
+  elect();
+  run(900ms);
+  CHECK_FALSE(has_expired);
+}
+
+TEST_CASE_FIXTURE(LeaseUnderLeaders, "a holder that renews on time causes no log writes") {
+  for (int i = 0; i < 30; ++i) {
+    run(2s);
+    renew();
+  }
+  CHECK(applied == Index{1});
+}
+
+TEST_CASE("a checkpoint leaves a lease alone that was granted again under the same ID") {
+  Leases leases;
+  leases.grant({9}, 6s, {20});
+  leases.apply({.clock = 1s, .as_of = {19}, .deadlines = {{{9}, 2s}}});
+  CHECK(leases.find({9})->deadline == Duration{});
+}
+
+}  // namespace graftd
