@@ -49,6 +49,10 @@ CertificateFacts facts_of(X509& certificate);
 
 bool is_address(const std::string& host);
 
+// Makes the handshake fail unless the server's certificate is valid for `host`, and sends the name
+// through SNI. Returns false if `host` cannot be used.
+bool expect_host(SSL* ssl, std::string& host);
+
 }  // namespace graftd::openssl
 
 namespace graftd {

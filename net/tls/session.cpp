@@ -79,16 +79,6 @@ int only_members(int is_good, X509_STORE_CTX* trial) {
   return 0;
 }
 
-bool expect_host(SSL* ssl, std::string& host) {
-  if (openssl::is_address(host)) {
-    return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1;
-  }
-  SSL_set_hostflags(ssl,
-                    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-  return !host.empty() && SSL_set1_host(ssl, host.c_str()) == 1 &&
-         SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data()) == 1;
-}
-
 std::string our_refusal(long verdict, const std::string& host) {
   switch (verdict) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
@@ -148,7 +138,7 @@ struct TlsSession::State {
     if (is_between_members(role)) {
       return SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1;
     }
-    return role != TlsRole::client || expect_host(ssl, host);
+    return role != TlsRole::client || openssl::expect_host(ssl, host);
   }
 
   Handshake secured() {

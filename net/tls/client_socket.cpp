@@ -1,0 +1,194 @@
+#include "net/tls/client_socket.hpp"
+
+#include "net/name_lookup.hpp"
+#include "net/tls/certificates.hpp"
+#include "net/tls/openssl.hpp"
+
+#include <openssl/err.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdexcept>
+#include <sys/socket.h>
+#include <system_error>
+#include <unistd.h>
+#include <utility>
+
+namespace graftd {
+
+// OpenSSL reads from and writes to memory, so that only this class makes system calls and a closed
+// connection raises no SIGPIPE.
+struct ClientSocket::State {
+  ~State() {
+    SSL_free(ssl);
+    if (socket >= 0) {
+      ::close(socket);
+    }
+  }
+
+  static Duration time_left(Deadline deadline) {
+    return std::max(Duration(0), std::chrono::ceil<Duration>(deadline - Deadline::clock::now()));
+  }
+
+  // Returns false at the deadline.
+  bool wait(int events, Deadline deadline) const {
+    for (;;) {
+      pollfd entry{.fd = socket, .events = static_cast<short>(events), .revents = 0};
+      const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(time_left(deadline));
+      const int ready = ::poll(&entry, 1, static_cast<int>(timeout.count()));
+      if (ready >= 0 || errno != EINTR) {
+        return ready > 0;
+      }
+    }
+  }
+
+  // Returns 0 or an errno value.
+  int connect_to(const addrinfo& address, Deadline deadline) {
+    socket = ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (socket < 0) {
+      return errno;
+    }
+    const int on = 1;
+    ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    int error = ::connect(socket, address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
+    if (error == EINPROGRESS) {
+      error = ETIMEDOUT;
+      socklen_t size = sizeof error;
+      if (wait(POLLOUT, deadline)) {
+        ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
+      }
+    }
+    if (error != 0) {
+      ::close(std::exchange(socket, -1));
+    }
+    return error;
+  }
+
+  void connect(const HostPort& server, Deadline deadline) {
+    const auto addresses = look_up(server.host, server.port, time_left(deadline));
+    int error = EADDRNOTAVAIL;
+    for (const addrinfo* it = addresses.value().get(); it != nullptr && error != 0;
+         it = it->ai_next) {
+      error = connect_to(*it, deadline);
+    }
+    if (error != 0) {
+      throw std::system_error(error, std::generic_category(), "cannot connect");
+    }
+  }
+
+  void handshake(std::string host, std::string_view protocol, Deadline deadline) {
+    ssl = SSL_new(context->native.get());
+    openssl::require(ssl != nullptr, "cannot start TLS");
+    SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    SSL_set_connect_state(ssl);
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
+    const std::string offer = static_cast<char>(protocol.size()) + std::string(protocol);
+    openssl::require(openssl::expect_host(ssl, host) &&
+                         SSL_set_alpn_protos(ssl,
+                                             reinterpret_cast<const unsigned char*>(offer.data()),
+                                             static_cast<unsigned>(offer.size())) == 0,
+                     "cannot start TLS");
+    ERR_clear_error();
+    for (int result = 0; (result = SSL_do_handshake(ssl)) != 1;) {
+      openssl::require(SSL_get_error(ssl, result) == SSL_ERROR_WANT_READ, "TLS handshake failed");
+      if (!receive_ciphertext(deadline)) {
+        throw std::runtime_error("TLS handshake timed out");
+      }
+    }
+  }
+
+  void flush() {
+    for (std::size_t size = 0;
+         ssl != nullptr &&
+         BIO_read_ex(SSL_get_wbio(ssl), buffer.data(), buffer.size(), &size) == 1;) {
+      unsent.append(buffer.data(), size);
+    }
+    while (!unsent.empty()) {
+      const ssize_t size = ::send(socket, unsent.data(), unsent.size(), MSG_NOSIGNAL);
+      if (size >= 0) {
+        unsent.erase(0, static_cast<std::size_t>(size));
+      } else if (errno == EAGAIN) {
+        return;
+      } else if (errno != EINTR) {
+        throw std::system_error(errno, std::generic_category(), "cannot send");
+      }
+    }
+  }
+
+  // The result points into `buffer`, and is empty at the deadline.
+  std::string_view receive_raw(Deadline deadline) {
+    for (flush(); wait(unsent.empty() ? POLLIN : POLLIN | POLLOUT, deadline); flush()) {
+      const ssize_t size = ::recv(socket, buffer.data(), buffer.size(), 0);
+      if (size > 0) {
+        return {buffer.data(), static_cast<std::size_t>(size)};
+      }
+      if (size == 0) {
+        throw std::runtime_error("the server closed the connection");
+      }
+      if (errno != EAGAIN && errno != EINTR) {
+        throw std::system_error(errno, std::generic_category(), "cannot receive");
+      }
+    }
+    return {};
+  }
+
+  // Returns false at the deadline.
+  bool receive_ciphertext(Deadline deadline) {
+    const std::string_view bytes = receive_raw(deadline);
+    std::size_t size = 0;
+    return !bytes.empty() &&
+           BIO_write_ex(SSL_get_rbio(ssl), bytes.data(), bytes.size(), &size) == 1;
+  }
+
+  int socket = -1;
+  std::shared_ptr<const TlsContext> context;
+  SSL* ssl = nullptr;
+  std::string unsent;
+  std::array<char, 16 << 10> buffer{};
+};
+
+ClientSocket::ClientSocket(const HostPort& server,
+                           const std::shared_ptr<Certificates>& certificates,
+                           std::string_view protocol,
+                           Deadline deadline)
+    : state_(std::make_unique<State>()) {
+  state_->connect(server, deadline);
+  if (certificates != nullptr) {
+    state_->context = certificates->context();
+    state_->handshake(server.host, protocol, deadline);
+  }
+}
+
+ClientSocket::~ClientSocket() = default;
+
+void ClientSocket::send(std::string_view bytes) {
+  if (state_->ssl == nullptr) {
+    state_->unsent += bytes;
+  } else if (std::size_t size = 0; !bytes.empty()) {
+    openssl::require(SSL_write_ex(state_->ssl, bytes.data(), bytes.size(), &size) == 1,
+                     "TLS write failed");
+  }
+  state_->flush();
+}
+
+std::string ClientSocket::receive(Deadline deadline) {
+  State& state = *state_;
+  if (state.ssl == nullptr) {
+    return std::string(state.receive_raw(deadline));
+  }
+  do {
+    std::size_t size = 0;
+    ERR_clear_error();
+    if (SSL_read_ex(state.ssl, state.buffer.data(), state.buffer.size(), &size) == 1) {
+      return {state.buffer.data(), size};
+    }
+    openssl::require(SSL_get_error(state.ssl, 0) == SSL_ERROR_WANT_READ, "TLS connection ended");
+  } while (state.receive_ciphertext(deadline));
+  return {};
+}
+
+}  // namespace graftd
