@@ -12,7 +12,8 @@ endif()
 
 # Modules that parse command lines and print results. -O2 takes half as long again to compile them
 # and gains nothing that a user could notice.
-set(graftd_cold cmd cmd/backup cmd/cert cmd/chaos cmd/cli cmd/client cmd/migrate cmd/shell cmd/vizor)
+set(graftd_cold cmd cmd/backup cmd/cert cmd/chaos cmd/cli cmd/client cmd/migrate cmd/modelcheck
+                cmd/shell cmd/vizor)
 set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   list(APPEND graftd_cold_options -Wno-maybe-uninitialized) # false positives at -O1
@@ -24,6 +25,7 @@ set(outside_viz graftd_asio Boost::json ZLIB::ZLIB)
 set(outside_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
 set(outside_graftd_net_grpc ${NGHTTP2_LIBRARY})
 set(outside_graftd_net_etcd graftd_messages)
+set(outside_graftd_cmd_modelcheck graftd_messages ${NGHTTP2_LIBRARY})
 
 function(graftd_library name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)

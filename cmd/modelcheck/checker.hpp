@@ -1,0 +1,43 @@
+// The history checker of `graftd client check etcd`. It is a pure function; workload.hpp records
+// the histories.
+//
+// A general linearizability check searches for an order of the operations. The etcd API makes the
+// search unnecessary, because every response names a revision. The checker works in three steps:
+//
+// 1. timeline.cpp replays the writes on a sequential model (model.cpp) in revision order. An
+//    acknowledged write has the revision of its header. A write with an unknown outcome took
+//    effect if a watch on the whole prefix delivered its unique value. Any other revision that
+//    such a watch delivered must be explained by a delete with an unknown outcome or by the end of
+//    a lease. Revisions without events belong to other clients of the store.
+// 2. call_rules.cpp compares every read with the model at the revision that it names, and checks
+//    that revisions follow real time.
+// 3. watch_rules.cpp compares what each watch delivered with the events of the model.
+//
+// The watches are both a source of the timeline and a subject of the check. This is sound: the
+// events of acknowledged writes come from the model, not from the watches, and if all watches lose
+// another write, the reads contradict the timeline.
+//
+// Not checked: that a lease expires in time, the headers of operations inside a transaction, and
+// that a "compacted" error is justified, because another client may compact the store.
+#pragma once
+
+#include "cmd/modelcheck/history.hpp"
+#include "cmd/modelcheck/report.hpp"
+#include "cmd/modelcheck/timeline.hpp"
+#include "cmd/modelcheck/watch_log.hpp"
+
+#include <vector>
+
+namespace graftd::modelcheck {
+
+// Applies all rules. The report is inconclusive if the history is too short or has a gap.
+Report check_history(const History& history);
+
+// Steps 2 and 3 of check_history().
+void check_calls(const History& history, const Timeline& timeline, Report& report);
+void check_watches(const History& history,
+                   const Timeline& timeline,
+                   const std::vector<WatchLog>& watches,
+                   Report& report);
+
+}  // namespace graftd::modelcheck
