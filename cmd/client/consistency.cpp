@@ -287,8 +287,14 @@ void wait_unless_interrupted(Duration longest) {
 }  // namespace
 
 int check_consistency(ClientRun& run) {
+  if (run.operands.size() == 1 && run.operands.front() == "etcd") {
+    return check_etcd_api(run);
+  }
   if (run.operands.size() != 1 || run.operands.front() != "linearizable") {
-    throw BadUsage("check takes what shall hold: check linearizable");
+    throw BadUsage("name the check to run: check linearizable, or check etcd");
+  }
+  if (run.options.compact) {
+    throw BadUsage("-compact applies only to check etcd");
   }
   const std::string name = "check-" + std::to_string(random_number());
   Notes notes(name);

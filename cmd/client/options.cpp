@@ -40,6 +40,7 @@ struct Words {
   std::string roles;
   std::string from;
   bool overwrite = false;
+  bool compact = false;
   std::string vizor;
   CredentialWords credentials;
   BenchWords bench;
@@ -80,6 +81,8 @@ void declare(CLI::App& app, Words& words) {
   app.add_option("--from", words.from, "the etcd whose keys are copied")
       ->type_name("HOST:PORT,...");
   app.add_flag("--overwrite", words.overwrite, "delete what the store has, and etcd has not");
+  app.add_flag(
+      "--compact", words.compact, "check etcd: also compact, which affects all keys of the store");
   app.add_option("--vizor",
                  words.vizor,
                  "tell this vizor (http://host:8090) what was asked and "
@@ -93,7 +96,7 @@ struct Particular {
   std::array<std::string_view, 5> verbs;
 };
 
-constexpr std::array<Particular, 15> particulars = {
+constexpr std::array<Particular, 16> particulars = {
     {{"local", {"get", "bench", "members", "ls", "check"}},
      {"cluster", {"status"}},
      {"prefix", {"get", "del", "watch"}},
@@ -108,6 +111,7 @@ constexpr std::array<Particular, 15> particulars = {
      {"w", {"get", "status", "members", "leader"}},
      {"from", {"migrate"}},
      {"overwrite", {"migrate"}},
+     {"compact", {"check"}},
      {"vizor", {"put", "get", "del", "bench"}}}};
 
 bool knows(std::string_view verb, const FlagText& flag) {
@@ -271,6 +275,7 @@ ClientOptions parse_client_options(const std::vector<std::string>& typed,
   }
   options.roles = words.roles;
   options.overwrite = words.overwrite;
+  options.compact = words.compact;
   options.credentials = parse_credentials(words);
   options.vizor_url = parse_vizor(words.vizor);
   if (bench) {

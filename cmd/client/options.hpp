@@ -36,6 +36,7 @@ struct ClientOptions {
   std::optional<Duration> watch;   // between two looks; nothing: one look
   std::vector<HostPort> from;      // of migrate: the members of an etcd
   bool overwrite = false;          // of migrate: what the store has already
+  bool compact = false;            // of check etcd: the workload may compact the store
   std::string roles;               // of token new, with commas between them
   std::string vizor_url;           // told what is asked and answered; empty: none
   BenchOptions bench;              // of the verb bench

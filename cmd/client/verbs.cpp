@@ -187,16 +187,20 @@ Manual snapshot_manual() {
 Manual check_manual() {
   return {
       .name = "check",
-      .operands = "linearizable",
-      .summary = "load the endpoints, and check that all answers fit into one order",
+      .operands = "linearizable|etcd",
+      .summary = "run concurrent clients and check that all responses are consistent",
       .text =
-          "Sixteen clients read, write and compare-and-set keys of their own, which are deleted "
-          "afterwards. Kill nodes and cut them off meanwhile: it has to hold. When it does not, "
-          "the answer that made no sense is shown with those before it, and the exit code is 1. "
-          "With -local old values are read on purpose.",
+          "`check linearizable` reads, writes and compare-and-sets keys through the HTTP API and "
+          "searches for one order that explains all responses; with -local it reads stale values "
+          "on purpose. `check etcd` compares the reads, transactions, leases and watches of any "
+          "etcd-compatible store with a model of etcd's gRPC API. Both use keys of their own and "
+          "delete them afterwards, and both must pass while members are killed or partitioned. "
+          "A violation is printed, and the exit code is 1.",
       .flags = flags_of_verb("check"),
       .changes = true,
-      .examples = "graftd client check linearizable -duration 60s"};
+      .examples =
+          "graftd client check linearizable -duration 60s\n"
+          "graftd client -endpoints 10.0.0.1:2379,10.0.0.2:2379 check etcd -compact"};
 }
 
 Manual compact_manual() {

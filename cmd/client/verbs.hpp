@@ -39,6 +39,7 @@ int manage_snapshots(ClientRun& run);
 int migrate(ClientRun& run);
 int load_cluster(ClientRun& run);
 int check_consistency(ClientRun& run);
+int check_etcd_api(ClientRun& run);
 
 // ---- what they share ----
 
