@@ -23,8 +23,9 @@ AT_ONCE = 3
 def all_tests():
     names = sorted(name[:-3] for name in os.listdir(HERE)
                    if name.endswith("_test.py"))
-    names += sorted("secure." + name[:-3] for name in os.listdir(os.path.join(HERE, "secure"))
-                    if name.endswith("_test.py"))
+    for folder in ("model", "secure"):
+        names += sorted(f"{folder}.{name[:-3]}" for name in os.listdir(os.path.join(HERE, folder))
+                        if name.endswith("_test.py"))
     suite = unittest.TestSuite()
     for name in names:
         suite.addTests(unittest.defaultTestLoader.loadTestsFromModule(importlib.import_module(name)))

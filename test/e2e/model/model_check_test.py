@@ -1,0 +1,188 @@
+"""`graftd client check etcd` against graftd and a real etcd, while members fail.
+
+GRAFTD_MODEL_CHECK_SECONDS sets the length of a run (default 10). ETCD names the etcd program.
+"""
+
+import itertools
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+
+from harness import (Cluster, Ports, chaos, clean_environment, graftd, request, run_client, serial,
+                     wait_until)
+
+SECONDS = int(os.environ.get("GRAFTD_MODEL_CHECK_SECONDS", "10"))
+
+# The rules that a version of etcd is known to violate: {version prefix: {rule: bug}}.
+# etcd 3.6.6 has shown none. A rare stale-revision after a pause would be etcd issue 20418.
+KNOWN_ETCD_BUGS = {
+    "3.4.": {
+        "watch-compacted-delete": "compaction drops the tombstones of the compacted revision",
+        "watch-progress-ahead": "a requested progress notification is not ordered with events",
+        "watch-progress-behind": "a requested progress notification is not ordered with events",
+    },
+}
+
+
+class EtcdMember:
+    def __init__(self, program, directory, name):
+        self.program = program
+        self.name = name
+        self.directory = os.path.join(directory, name)
+        self.http_port = Ports.take(2)
+        self.peer_url = f"http://127.0.0.1:{self.http_port + 1}"
+        self.initial_cluster = ""
+        self.process = None
+
+    def start(self):
+        client_url = f"http://127.0.0.1:{self.http_port}"
+        self.process = subprocess.Popen(
+            [self.program, "--name", self.name, "--data-dir", self.directory,
+             "--listen-client-urls", client_url, "--advertise-client-urls", client_url,
+             "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
+             "--initial-cluster", self.initial_cluster,
+             "--heartbeat-interval", "50", "--election-timeout", "500"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait(10)
+
+    def is_leader(self):
+        try:
+            status = request(self.http_port, "POST", "/v3/maintenance/status", "{}", 1.0).json()
+            return status["leader"] == status["header"]["member_id"]
+        except (OSError, ValueError, KeyError):
+            return False
+
+
+def wait_for_leader(members):
+    return wait_until("a leader", lambda: next((one for one in members if one.is_leader()), None))
+
+
+def restart(member, seconds):
+    member.kill()
+    time.sleep(seconds)
+    member.start()
+
+
+def pause(member, seconds):
+    member.process.send_signal(signal.SIGSTOP)
+    time.sleep(seconds)
+    member.process.send_signal(signal.SIGCONT)
+
+
+def isolate(member, seconds):
+    # A member that has just restarted may not accept the request yet.
+    wait_until("the isolation", lambda: chaos(member, "isolate").returncode == 0)
+    time.sleep(seconds)
+    chaos(member, "clear").check_returncode()
+
+
+def inject_faults(members, faults, seconds):
+    """Applies the faults in turn to the leader or a follower, with healthy periods between them."""
+    end = time.monotonic() + seconds
+    # Five and the number of faults are coprime, so that long runs have every combination.
+    targets = itertools.cycle(("leader", "follower", "leader", "follower", "leader"))
+    for fault, target in zip(itertools.cycle(random.sample(faults, len(faults))), targets):
+        time.sleep(random.uniform(0.8, 1.2))
+        if time.monotonic() > end - 1.5:
+            return
+        leader = wait_for_leader(members)
+        followers = [member for member in members if member is not leader]
+        # A leader has to be away for longer than the election timeout to be replaced.
+        if target == "leader":
+            fault(leader, random.uniform(0.8, 1.4))
+        else:
+            fault(random.choice(followers), random.uniform(0.3, 0.8))
+
+
+def describe(report):
+    lines = [f"violation of {rule}: {found['examples'][0]}" for rule, found in report["violations"].items()]
+    lines.append(f"checked: {report['checked']}\nfailed requests: {report['errors']}")
+    lines += report["notes"] + report["inconclusive"]
+    lines.append(f"violated: { {rule: found['count'] for rule, found in report['violations'].items()} }")
+    return "\n".join(lines)
+
+
+@serial
+class UnderFaults(unittest.TestCase):
+    def check(self, members, faults, tolerated=()):
+        endpoints = ",".join(f"127.0.0.1:{member.http_port}" for member in members)
+        command = [graftd(), "client", "-endpoints", endpoints, "-timeout", "15s", "-o", "json",
+                   "check", "etcd", "-compact", "-duration", f"{SECONDS}s"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, env=clean_environment()) as process:
+            try:
+                inject_faults(members, faults, SECONDS)
+                report = json.loads(process.communicate(timeout=SECONDS + 120)[0])
+            finally:
+                process.kill()
+        if set(report["violations"]) - set(tolerated) or report["inconclusive"] or any(
+                "compaction" in note for note in report["notes"]):
+            self.fail(describe(report))
+        self.assertEqual(process.returncode, 1 if report["violations"] else 0)
+        for name in ("watches from the compacted revision", "idle watches that survived a compaction",
+                     "progress notifications"):
+            self.assertGreater(report["checked"].get(name, 0), 0, describe(report))
+        return report
+
+    def check_graftd(self, threads):
+        with Cluster(3, flags=("-http-threads", str(threads))) as cluster:
+            self.check(cluster.start().nodes, (restart, pause, isolate))
+
+    def test_graftd_matches_the_model_without_http_threads(self):
+        self.check_graftd(0)
+
+    def test_graftd_matches_the_model_with_three_http_threads(self):
+        self.check_graftd(3)
+
+    def test_etcd_matches_the_model_apart_from_known_bugs(self):
+        program = shutil.which(os.environ.get("ETCD", "etcd"))
+        if program is None:
+            self.assertNotIn("ETCD", os.environ, "ETCD does not name a program")
+            raise unittest.SkipTest("etcd is not installed: apt-get install etcd-server")
+        version = re.search(r"Version: (\S+)", subprocess.check_output([program, "--version"], text=True))[1]
+        known = {rule: bug for prefix, bugs in KNOWN_ETCD_BUGS.items() if version.startswith(prefix)
+                 for rule, bug in bugs.items()}
+        directory = tempfile.mkdtemp(prefix="graftd-e2e-")
+        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
+        members = [EtcdMember(program, directory, f"etcd{number}") for number in range(3)]
+        for member in members:
+            member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in members)
+            member.start()
+            self.addCleanup(member.kill)
+        wait_for_leader(members)
+        for rule, found in self.check(members, (restart, pause), known)["violations"].items():
+            print(f"etcd {version} violated {rule} {found['count']} times (known: {known[rule]})")
+
+
+class CommandLine(unittest.TestCase):
+    def test_two_checks_share_a_store_over_tls_and_delete_only_their_own_keys(self):
+        with Cluster(1, secure=True) as cluster:
+            cluster.start().client("put", "other", "1").check_returncode()
+            command = [graftd(), "client", "-endpoints", cluster.endpoints(), *cluster.credentials(),
+                       "check", "etcd", "-duration", "3s"]
+            runs = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=clean_environment())
+                    for _ in range(2)]
+            outputs = [run.communicate(timeout=60)[0] for run in runs]
+            for run, output in zip(runs, outputs):
+                self.assertEqual(run.returncode, 0, output)
+                self.assertRegex(output, r"\d+ watch events\n(.*\n)*pass: ")
+                self.assertNotIn(" compactions\n", output)
+            self.assertEqual(cluster.client("ls").stdout, b"other\n")
+
+    def test_an_unreachable_store_does_not_pass(self):
+        run = run_client("-endpoints", f"127.0.0.1:{Ports.take()}", "-timeout", "100ms", "check", "etcd")
+        self.assertEqual(run.returncode, 3)
+        self.assertIn(b"inconclusive: no endpoint accepted a write", run.stdout)
+
+    def test_flags_of_the_other_check_are_rejected(self):
+        self.assertEqual(run_client("check", "etcd", "-local").returncode, 2)
+        self.assertEqual(run_client("check", "linearizable", "-compact").returncode, 2)
