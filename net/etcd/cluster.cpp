@@ -128,6 +128,7 @@ void answer_status(EtcdStore& store,
                    const EtcdReply<pb::StatusResponse>& reply) {
   with_status(store, reply, [](pb::StatusResponse& told, const StatusReport& status) {
     told.set_version(std::string(etcd_server_version));
+    told.set_storageversion(std::string(etcd_cluster_version));
     // What is kept of the log: its state is in files of its own, which no request measures.
     told.set_dbsize(static_cast<std::int64_t>(std::max<std::uint64_t>(status.log_bytes, 1)));
     told.set_dbsizeinuse(told.dbsize());
@@ -143,10 +144,10 @@ void answer_status(EtcdStore& store,
   });
 }
 
-void answer_alarm(EtcdStore& /*store*/,
+void answer_alarm(EtcdStore& store,
                   const pb::AlarmRequest& /*asked*/,
                   const EtcdReply<pb::AlarmResponse>& reply) {
-  reply(pb::AlarmResponse());
+  with_status(store, reply, [](pb::AlarmResponse& /*response*/, const StatusReport& /*status*/) {});
 }
 
 void answer_defragment(EtcdStore& /*store*/,

@@ -15,14 +15,6 @@ namespace {
 // /v3alpha is gone in etcd 3.4, but python3-etcd3gw still asks there.
 constexpr std::array<std::string_view, 3> prefixes = {"/v3/", "/v3beta/", "/v3alpha/"};
 
-HttpResponse plain(unsigned status, std::string_view text) {
-  HttpResponse response;
-  response.status = status;
-  response.headers.emplace_back("Content-Type", "text/plain; charset=utf-8");
-  response.body = std::string(text) + "\n";
-  return response;
-}
-
 // One message with its newline in one piece: clients read piece by piece.
 std::string line_of(const ProtoMessage& message) {
   return "{\"result\":" + to_json(message) + "}\n";
@@ -111,10 +103,10 @@ void answer_etcd_request(const std::shared_ptr<EtcdStore>& store,
   const bool asks_health = path == "/health";
   const EtcdMethod* method = find_etcd_path(path.substr(std::min(path.find('/', 1), path.size())));
   if (!asks_health && method == nullptr) {
-    return respond(plain(404, "Not Found"));
+    return respond(json_failure({GrpcCode::not_found, "Not Found"}));
   }
   if (request.method != "POST" && !(asks_health && request.method == "GET")) {
-    return respond(plain(405, "Method Not Allowed"));
+    return respond(json_failure({GrpcCode::unimplemented, "Method Not Allowed"}));
   }
   if (asks_health) {
     return answer_health_page(store, respond);

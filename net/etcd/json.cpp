@@ -22,8 +22,7 @@ using google::protobuf::FieldDescriptor;
 
 bool is_strict(const json::value& value, const Descriptor& message);
 
-// protobuf reads base64 without its end, and with the letters of URLs, and passes over names that
-// an enumeration does not have; etcd does not.
+// protobuf accepts base64 without padding and in the URL alphabet; etcd does not.
 bool is_strict(const json::value& value, const FieldDescriptor& field) {
   if (const json::array* list = value.if_array()) {
     return std::ranges::all_of(*list,
@@ -32,9 +31,6 @@ bool is_strict(const json::value& value, const FieldDescriptor& field) {
   const json::string* text = value.if_string();
   if (text != nullptr && field.type() == FieldDescriptor::TYPE_BYTES) {
     return decode_base64(std::string_view(*text)).has_value();
-  }
-  if (text != nullptr && field.enum_type() != nullptr) {
-    return field.enum_type()->FindValueByName(std::string(std::string_view(*text))) != nullptr;
   }
   return field.message_type() == nullptr || is_strict(value, *field.message_type());
 }
@@ -103,7 +99,7 @@ std::string read_json(std::string_view text, ProtoMessage& message) {
     return "invalid JSON: " + failure.message();
   }
   if (!is_strict(value, *message.GetDescriptor())) {
-    return "invalid request: a field has no base64, or none of its names";
+    return "invalid request: a bytes field is not valid base64";
   }
   google::protobuf::util::JsonParseOptions options;
   options.ignore_unknown_fields = true;
@@ -125,6 +121,7 @@ unsigned http_status_of(GrpcCode code) {
       return 200;
     case GrpcCode::invalid_argument:
     case GrpcCode::out_of_range:
+    case GrpcCode::failed_precondition:
       return 400;
     case GrpcCode::unauthenticated:
       return 401;
@@ -132,8 +129,6 @@ unsigned http_status_of(GrpcCode code) {
       return 403;
     case GrpcCode::not_found:
       return 404;
-    case GrpcCode::failed_precondition:
-      return 412;
     case GrpcCode::resource_exhausted:
       return 429;
     case GrpcCode::unimplemented:
@@ -158,7 +153,8 @@ std::string stream_failure(const GrpcStatus& status) {
   const unsigned http = http_status_of(status.code);
   std::string text;
   append_json_string(text, status.message);
-  return "{\"error\":{\"grpc_code\":" + std::to_string(static_cast<int>(status.code)) +
+  const std::string code = std::to_string(static_cast<int>(status.code));
+  return "{\"error\":{\"code\":" + code + ",\"grpc_code\":" + code +
          ",\"http_code\":" + std::to_string(http) + ",\"message\":" + text + ",\"http_status\":\"" +
          std::string(reason_phrase(http)) + "\"}}\n";
 }

@@ -20,7 +20,7 @@ std::string read_json(std::string_view text, ProtoMessage& message);
 std::string to_json(const ProtoMessage& message);
 
 unsigned http_status_of(GrpcCode code);
-// {"error":T,"message":T,"code":C}
+// {"error":T,"message":T,"code":C}. etcd 3.6 has dropped "error", but Patroni 3 still reads it.
 HttpResponse json_failure(const GrpcStatus& status);
 // The same where a stream of messages was to come.
 std::string stream_failure(const GrpcStatus& status);

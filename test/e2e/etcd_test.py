@@ -26,10 +26,10 @@ def encoded(text):
 
 
 class Etcd:
-    """One real member with default settings."""
+    """One real member with default settings: the program that ETCD names, or else Debian's 3.4."""
 
     def __init__(self):
-        program = shutil.which("etcd")
+        program = shutil.which(os.environ.get("ETCD", "etcd"))
         if program is None:
             raise unittest.SkipTest("there is no etcd here: apt-get install etcd-server")
         self.folder = tempfile.TemporaryDirectory()

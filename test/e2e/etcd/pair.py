@@ -2,8 +2,8 @@
 """Random requests to a real etcd and to graftd, side by side: what one answers, the other has to.
 
 Usage: pair.py ETCD_PORT GRAFTD_PORT [--steps N] [--seed N]
-Prints each difference with the request that shows it. Exit code 1 when there is one. Both stores are
-written to; nobody else may use them meanwhile. Leases last an hour: time has no part in it.
+Prints each difference with the request that shows it. Exit code 1 when there is one. Both stores must be
+new and are written to; nobody else may use them meanwhile. Leases last an hour: time has no part in it.
 """
 
 import argparse
@@ -16,9 +16,8 @@ import sys
 KEYS = ["a", "b", "c", "ca", "cb", "d"]
 VALUES = ["", "1", "2", "x", "yy"]
 LEASES = [7101, 7102, 7103]
-REVISIONS = ("revision", "create_revision", "mod_revision", "compact_revision", "start_revision",
-             "min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision")
-NOT_COMPARED = ("cluster_id", "member_id", "raft_term")
+# etcd 3.4 and graftd repeat an error's "message" in the field "error"; etcd 3.6 does not.
+NOT_COMPARED = ("cluster_id", "member_id", "raft_term", "error")
 
 
 def packed(text):
@@ -30,27 +29,22 @@ def unpacked(text):
 
 
 class Server:
-    """Revisions are told as in a store whose first write had number 2."""
+    """The JSON gateway of a new store."""
 
     def __init__(self, port):
         self.http = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
-        self.offset = 0
-        answer = self.ask("/kv/put", {"key": packed("first")})
-        self.offset = int(answer["header"]["revision"]) - 2
 
     def ask(self, path, body):
-        self.http.request("POST", "/v3" + path, json.dumps(self.shifted(body, self.offset)))
-        text = self.http.getresponse().read()
-        return self.shifted(json.loads(text), -self.offset)
+        self.http.request("POST", "/v3" + path, json.dumps(body))
+        return comparable(json.loads(self.http.getresponse().read()))
 
-    def shifted(self, value, by):
-        if isinstance(value, list):
-            return [self.shifted(item, by) for item in value]
-        if not isinstance(value, dict):
-            return value
-        return {name: str(int(item) + by) if name in REVISIONS and int(item) > 0
-                else self.shifted(item, by)
-                for name, item in value.items() if name not in NOT_COMPARED}
+
+def comparable(value):
+    if isinstance(value, list):
+        return [comparable(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    return {name: comparable(item) for name, item in value.items() if name not in NOT_COMPARED}
 
 
 class Requests:
@@ -58,7 +52,7 @@ class Requests:
 
     def __init__(self, seed):
         self.random = random.Random(seed)
-        self.revision = 2
+        self.revision = 1
 
     def happens(self, share):
         return self.random.random() < share
@@ -67,7 +61,7 @@ class Requests:
         return packed(self.random.choice(KEYS))
 
     def past(self):
-        return max(self.revision - self.random.randrange(-2, 12), 3)
+        return max(self.revision - self.random.randrange(-2, 12), 1)
 
     def keys(self, open_end=True):
         wanted = {"key": self.key()}
@@ -178,7 +172,7 @@ FAULTS = {"etcdserver: " + text for text in (
 
 def agree(path, wanted, told):
     """Of several faults in one transaction either may be told."""
-    return wanted == told or (path == "/kv/txn" and {wanted.get("error"), told.get("error")} <= FAULTS)
+    return wanted == told or (path == "/kv/txn" and {wanted.get("message"), told.get("message")} <= FAULTS)
 
 
 def compare(etcd_port, graftd_port, steps, seed, say=print):

@@ -45,13 +45,12 @@ TEST_CASE("a key is written and read in etcd's words") {
   CHECK(told(node.ask("/kv/deleterange", R"({"key":"YQ=="})")) == R"({"deleted":"1"})");
 }
 
-TEST_CASE("a bare put is a transaction only until the store keeps its history") {
+TEST_CASE("a put is a transaction only if it has options") {
   EtcdNode node;
   const auto is_transaction = [&](const std::string& options) {
     REQUIRE(node.ask("/kv/put", R"({"key":"YQ==","value":"MQ==")" + options + "}").status == 200);
     return std::holds_alternative<TransactionRequest>(node.requests.back());
   };
-  CHECK(is_transaction(""));
   CHECK_FALSE(is_transaction(""));
   CHECK(is_transaction(R"(,"prev_kv":true)"));
   CHECK(node.ask("/kv/range", R"({"key":"YQ=="})").body.find(R"("version":"3")") !=
@@ -95,12 +94,12 @@ TEST_CASE("what cannot be done is refused with the words that clients know") {
        "400 etcdserver: duplicate key given in txn request"},
       {"/lease/grant", R"({"TTL":"9000000001"})", "400 etcdserver: too large lease TTL"},
       {"/lease/revoke", R"({"ID":"9"})", "404 etcdserver: requested lease not found"},
-      {"/auth/authenticate", "{}", "412 etcdserver: authentication is not enabled"}};
+      {"/auth/authenticate", "{}", "400 etcdserver: authentication is not enabled"}};
   for (const std::array<std::string, 3>& row : rows) {
     CAPTURE(row[1]);
     CHECK(error_of(node.ask(row[0], row[1])) == row[2]);
   }
-  for (const char* wrong : {"{", "[]", R"({"key":"a"})", R"({"key":"YQ==","sort_order":"UP"})"}) {
+  for (const char* wrong : {"{", "[]", R"({"key":"a"})", R"({"key":"YQ==","sort_order":7})"}) {
     CAPTURE(wrong);
     CHECK(node.ask("/kv/range", wrong).status == 400);
   }
