@@ -79,7 +79,7 @@ thread() {
   for name in "${units[@]}"; do
     suite $at "$name" "${still[@]}" "$at/test/$name"
   done
-  suite $at nodes "${still[@]}" python3 test/e2e/run.py --graftd $at/graftd basics
+  GRAFTD_E2E_HTTP_THREADS=3 suite $at e2e "${still[@]}" test/e2e/run.py --graftd $at/graftd
 }
 
 for kind in "${kinds[@]}"; do

@@ -134,6 +134,8 @@ SUITES = [
     Suite("e2e", "default", "real processes on loopback", command("e2e", "test/e2e/run.py"), ("e2e",)),
     Suite("ui", "default", "the web UI in a browser", command("ui", "viz/page/test/run.sh"), ("ui",)),
     Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),
+    Suite("e2e-threads", "full", "the end-to-end tests with three HTTP threads per node",
+          command("e2e-threads", "test/e2e/run.py", environment={"GRAFTD_E2E_HTTP_THREADS": "3"}), ("e2e",)),
     Suite("sim-full", "full", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
     Suite("mutants", "full", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios")),

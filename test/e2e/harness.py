@@ -18,6 +18,8 @@ import urllib.parse
 
 REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 DEADLINE_S = 15.0
+# Gives every cluster that many HTTP threads, as a machine with more cores would by default.
+HTTP_THREADS = os.environ.get("GRAFTD_E2E_HTTP_THREADS")
 # For a node whose events are read from Node.log_path("out").
 EVENTS = ("-events", "-")
 
@@ -219,6 +221,8 @@ class Cluster:
     def __init__(self, size=3, flags=(), secure=False):
         self.directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.flags = list(flags)
+        if HTTP_THREADS and "-http-threads" not in self.flags:
+            self.flags += ["-http-threads", HTTP_THREADS]
         self.nodes = [Node(self, number) for number in range(size)]
         self.secure = secure
         if secure:

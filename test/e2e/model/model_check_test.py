@@ -143,6 +143,8 @@ class UnderFaults(unittest.TestCase):
     def test_graftd_matches_the_model_with_three_http_threads(self):
         self.check_graftd(3)
 
+    # This tests the checker, and a rare bug of etcd must not fail the default tier.
+    @unittest.skipUnless("GRAFTD_MODEL_CHECK_SECONDS" in os.environ, "it belongs to the suite model-check")
     def test_etcd_matches_the_model_apart_from_known_bugs(self):
         program = shutil.which(os.environ.get("ETCD", "etcd"))
         if program is None:
