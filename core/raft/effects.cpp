@@ -26,6 +26,7 @@ Persisted persisted_by(const Write& write) {
   }
   if (write.hard_state) {
     persisted.hard_state_term = write.hard_state->term;
+    persisted.without_vote = !write.hard_state->vote;
   }
   return persisted;
 }

@@ -41,6 +41,7 @@ struct Persisted {
   Index last;
   Term last_term;
   Term hard_state_term;
+  bool without_vote = false;  // that term was written without a vote
 };
 
 // The StateWrite under way is on the disk.

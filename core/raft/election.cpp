@@ -99,6 +99,7 @@ void Raft::start_election(Turn& turn, bool transfer, std::string_view why) {
       role_name() == RoleName::pre_candidate ? "pre-candidate" : "follower";
   const Term before = term();
   hard_state_ = {before.next(), self_};
+  matched_ = {};
   vote_notice_due_.reset();
   leader_.reset();
   leader_heard_.reset();

@@ -213,7 +213,7 @@ void write_body(ByteWriter& out, const ForwardReply& it) {
   out.number(it.request.incarnation.value);
   out.number(it.request.number);
   write_outcome(out, it.outcome);
-  write_position(out, it.applied);
+  out.number(it.applied.value);
 }
 
 ForwardReply read_forward_reply(ByteReader& in) {
@@ -221,7 +221,7 @@ ForwardReply read_forward_reply(ByteReader& in) {
   it.request.incarnation = {in.number()};
   it.request.number = in.number();
   it.outcome = read_outcome(in);
-  it.applied = read_position(in);
+  it.applied = {in.number()};
   return it;
 }
 

@@ -96,7 +96,7 @@ struct ForwardReply {
   Outcome outcome;
   // The last entry that the leader had applied. The follower applies it before it answers its
   // client.
-  Position applied{};
+  Index applied{};
 };
 
 using MessageBody = std::variant<AppendRequest,

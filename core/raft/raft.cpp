@@ -206,6 +206,7 @@ void Raft::adopt_term(Turn& turn, Term term, std::string_view why) {
   ensure(term > hard_state_.term, "terms only grow");
   const Term old = std::exchange(hard_state_.term, term);
   hard_state_.vote.reset();
+  matched_ = {};
   vote_notice_due_.reset();
   leader_.reset();
   leader_heard_.reset();
@@ -271,7 +272,8 @@ void Raft::persisted(Turn& turn, const Persisted& written) {
   if (log_.term_at(written.last) == written.last_term && written.last > persisted_) {
     persisted_ = written.last;
   }
-  if (vote_since_ && written.hard_state_term == term()) {
+  const bool vote_follows = written.without_vote && hard_state_.vote;
+  if (vote_since_ && written.hard_state_term == term() && !vote_follows) {
     note_vote_written(turn);
   }
   const bool more_to_write = vote_since_ || persisted_ < log_.last_index();

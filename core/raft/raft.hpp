@@ -130,8 +130,8 @@ class Raft {
   bool leads_for_sure() const;
   RoleName role_name() const;
 
-  // Advances the commit index to an entry that the leader has applied, if the log has that entry.
-  void learn_commit(Turn& turn, const Position& committed);
+  // Takes the commit index from a message of the current leader other than AppendEntries.
+  void learn_commit(Turn& turn, Index committed);
   void take_disk_space(Turn& turn, DiskSpace space);
 
   DiskSpace disk_space() const { return disk_space_; }
@@ -383,6 +383,7 @@ class Raft {
   Log log_;
   std::vector<ConfigurationAt> configurations_;  // the last is in force; never empty
   Index commit_;
+  Index matched_;      // the log is known to match that of the current leader up to here
   Index persisted_;    // our own disk has the log up to here
   Position snapshot_;  // our own disk has the state up to here
   Index compact_to_;   // the log is compacted up to here, step by step

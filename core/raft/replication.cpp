@@ -192,6 +192,7 @@ void Raft::on_append_request(Turn& turn, const Message& message, const AppendReq
   // Only what this request showed to match: our log may go on with entries of another leader
   // (catalogue C2, C6).
   const Index match{request.prev_index.value + request.entries.size()};
+  matched_ = std::max(matched_, match);
   advance_commit(turn, std::min(request.commit, match), "leader");
   reply_to_append(turn,
                   message.from,
@@ -229,10 +230,8 @@ void Raft::on_write_in_progress(Turn& turn, const Message& message, const WriteI
   confirm_reads(turn);
 }
 
-void Raft::learn_commit(Turn& turn, const Position& committed) {
-  if (!leads() && log_.position_at(committed.index) == committed) {
-    advance_commit(turn, committed.index, "leader");
-  }
+void Raft::learn_commit(Turn& turn, Index committed) {
+  advance_commit(turn, std::min({committed, matched_, log_.last_index()}), "leader");
 }
 
 // Whether our term and the log up to here are on the disk already. Then an answer need not wait for

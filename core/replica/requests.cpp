@@ -115,11 +115,11 @@ void Replica::State::on_forward_reply(Turn& turn,
   }
   // A member does not receive the entry that removes it.
   const auto* removal = std::get_if<RemoveRequest>(&waiting.at(*ticket).request);
-  if (reply.applied.index <= applied || (removal != nullptr && removal->id == identity.node)) {
+  if (reply.applied <= applied || (removal != nullptr && removal->id == identity.node)) {
     return answer(turn, *ticket, reply.outcome);
   }
   waiting.move_to(*ticket,
-                  phase::Applying{reply.applied.index, std::make_shared<Outcome>(reply.outcome)});
+                  phase::Applying{reply.applied, std::make_shared<Outcome>(reply.outcome)});
 }
 
 // Without a leader, or during a snapshot transfer, catching up may take longer than a client waits.
@@ -308,11 +308,10 @@ void Replica::State::answer(Turn& turn, Ticket ticket, Outcome outcome) {
     }
   }
   if (request.origin) {
-    Message message = raft.make_message(
-        turn,
-        request.origin->node,
-        ForwardReply{
-            request.origin->message, std::move(outcome), raft.log().position_at(applied).value()});
+    Message message =
+        raft.make_message(turn,
+                          request.origin->node,
+                          ForwardReply{request.origin->message, std::move(outcome), applied});
     raft.record_send(turn, message);
     turn.out.early.push_back(std::move(message));
     return;

@@ -349,17 +349,21 @@ void Replica::State::fill_part(const NodeId& peer, Outgoing& sending) {
   }
   sending.records = {};
   sending.records_taken = 0;
-  while (sending.history && bytes < bytes_max) {
-    std::optional<History::Page> page = values.history().read(*sending.history);
-    if (!page) {
-      sending.history.reset();
-      break;
-    }
-    bytes += page->bytes.size();
-    sending.under_way.records.push_back(record_of(std::move(*page)));
-  }
   if (bytes >= bytes_max) {
     return;
+  }
+  // The end of the history shares a part with the first keys, so a small state takes one round
+  // trip.
+  for (std::uint64_t with_history = bytes; sending.history;) {
+    if (values.history().needed_by(*sending.history) > sending.history->up_to) {
+      sending.history.reset();
+    } else if (with_history >= bytes_max) {
+      return;
+    } else {
+      History::Page page = values.history().read(*sending.history).value();
+      with_history += page.bytes.size();
+      sending.under_way.records.push_back(record_of(std::move(page)));
+    }
   }
   for (auto& [key, version] : values.read_view(peer, bytes_max - bytes)) {
     sending.under_way.cells.push_back({key, std::move(*version)});

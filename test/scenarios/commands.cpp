@@ -293,6 +293,7 @@ void Commands::set_option(const std::string& name, std::uint64_t value) {
   static const std::map<std::string_view, std::uint64_t Options::*> numbers = {
       {"append_bytes_max", &Options::append_bytes_max},
       {"append_entries_max", &Options::append_entries_max},
+      {"history_bytes_max", &Options::history_bytes_max},
       {"inflight_messages_max", &Options::inflight_messages_max},
       {"promote_lag_max", &Options::promote_lag_max},
       {"sessions_max", &Options::sessions_max},

@@ -54,8 +54,8 @@ deliver *>n0)");
 }
 
 // A state of 40 keys goes to n2 in parts of one key, and 2000 writes of 1 KB are made in each round
-// trip: 80 MB until n2 has the state. All other limits are the default ones, by which n2 could be
-// sent 16 MB in a round trip, much more than is written.
+// trip: 80 MB until n2 has the state. The history is kept short. All other limits are the default
+// ones, by which n2 could be sent 16 MB in a round trip, much more than is written.
 TEST_CASE("S4: a follower is sent the state once, then what was written meanwhile" *
           doctest::test_suite("slow")) {
   Commands story;
@@ -69,7 +69,9 @@ TEST_CASE("S4: a follower is sent the state once, then what was written meanwhil
     return lines;
   };
   const std::string others = "quiet deliver n0>n1\nquiet deliver n1>n0\n";
-  play(story, "option snapshot_part_bytes_max 1\ncluster n0 n1 n2\ntick n0\nsettle n0 n1");
+  play(story,
+       "option snapshot_part_bytes_max 1\noption history_bytes_max 1000\ncluster n0 n1 n2\ntick "
+       "n0\nsettle n0 n1");
   for (int i = 0; i < 40; ++i) {
     play(story, writes(1000) + "quiet settle n0 n1");
   }

@@ -88,7 +88,7 @@ TEST_CASE("a node that listens at all addresses is at each of them") {
 TEST_CASE("a founder has no history of its own until others join or something is written") {
   const ChangeConfiguration moved{members({"node0"})};
   const ChangeConfiguration joined{members({"node0", "node1"})};
-  const Recovered fresh = log_with({Noop{}, moved, Noop{}, CompactHistory{}});
+  const Recovered fresh = log_with({Noop{}, moved, Noop{}});
   CHECK_FALSE(had_other_members(fresh));
   CHECK_FALSE(has_taken_writes(fresh));
   CHECK(had_other_members(log_with({Noop{}, joined, moved})));

@@ -78,10 +78,12 @@ void Outside::lead(ReplicaLoop& loop) {
   now_ms_ = 10'000;
   loop.tick();
   loop.flush();
-  loop.take(Received{from_peer(VoteReply{.pre = true, .granted = true}, {1})});
+  loop.take(Received{from_peer(
+      VoteReply{.pre = true, .granted = true, .last_index = {1}, .last_term = {1}}, {1})});
   loop.flush();
   loop.written(Duration(1));
-  loop.take(Received{from_peer(VoteReply{.pre = false, .granted = true}, {2})});
+  loop.take(Received{from_peer(
+      VoteReply{.pre = false, .granted = true, .last_index = {1}, .last_term = {1}}, {2})});
   loop.flush();
   loop.written(Duration(1));
   loop.take(Received{from_peer(AppendReply{.accepted = true, .match = {1}}, {2})});

@@ -11,7 +11,9 @@ namespace graftd::test {
 namespace {
 
 // Enough of them for commands with up to eight puts each.
-std::deque<Counts> counts_for(const CarriedOutCommands& commands) { return std::deque<Counts>(8 * commands.size()); }
+std::deque<Counts> counts_for(const CarriedOutCommands& commands) {
+  return std::deque<Counts>(8 * commands.size());
+}
 
 std::string text_of(const CarriedOutCommands& commands) {
   std::string text;
@@ -74,7 +76,8 @@ TEST_CASE("the last writes make the state of now from that of then") {
     for (const auto& [key, versioned] : disk) {
       loaded.load(key, versioned);
     }
-    CHECK(loaded.digest() == values.digest());
+    CHECK(loaded.digest().value + StateMachine::digest_of(values.revisions()).value ==
+          values.digest().value);
   }
 }
 

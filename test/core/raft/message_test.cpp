@@ -52,7 +52,8 @@ std::vector<MessageBody> one_of_each() {
       VoteReply{false, false, {}, {}},
       TimeoutNow{},
       WriteInProgress{.waited = Duration(700'000), .round = 3},
-      ForwardRequest{RenewRequest{{4}}, Duration(9), AuthGuard{{7}, {{only("a"), beginning_with("")}}}},
+      ForwardRequest{
+          RenewRequest{{4}}, Duration(9), AuthGuard{{7}, {{only("a"), beginning_with("")}}}},
       ForwardRequest{GetRequest{"key", ReadLevel::linearizable}, Duration(1000)},
       ForwardRequest{PutRequest{{{"a", "1"}, {"b", std::string("\xff\0", 2)}}}, Duration(-5)},
       ForwardRequest{DeleteRequest{"gone"}, Duration(1)},
@@ -180,7 +181,10 @@ TEST_CASE("every command comes back as it was, and damaged ones do not") {
       Put{{{"k", "v"}, {"", ""}}},
       Delete{"k"},
       ChangeConfiguration{configuration},
-      CompactHistory{{300}},
+      CompactHistory{Revision{300}},
+      CompactHistory{},
+      BumpRevision{.wall_us = 5, .by = 7},
+      LeaseCheckpoint{Duration(9), {4}, {{{7}, Duration(300)}}},
       KeyTransaction{{{only("k"), {}, {}, "v", 0}}, {KeyValue{"k", "v"}}, {ReadKeys{only("k"), 0}}},
       InSession{{"shop", 7}, {-1, 2, 3}, Put{{{"k", "v"}}}},
       InSession{{"shop", 8}, {1, 2, 3}, Delete{"k"}}};

@@ -21,7 +21,7 @@ TEST_CASE("a cluster of one elects itself, writes and reads") {
   const Effects get = server.step(after(std::chrono::seconds(3)), ask(2, GetRequest{"user"}));
   REQUIRE(get.answers.size() == 1);
   CHECK(std::get<Found>(get.answers[0].outcome).value == "kj");
-  CHECK(std::get<Found>(get.answers[0].outcome).revision == Revision{3});
+  CHECK(std::get<Found>(get.answers[0].outcome).revision == Revision{2});
 }
 
 TEST_CASE("only the answer to a write is told with a place in the log") {

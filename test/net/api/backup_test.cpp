@@ -35,7 +35,7 @@ struct EndlessStore {
     } else if (patience == BackupPace::rest) {
       ++rests;
     }
-    answer.revision = revision;
+    answer.revisions.revision = revision;
     done(answer);
   }
 

@@ -102,7 +102,7 @@ TEST_CASE("a failed condition tells what there is") {
 }
 
 TEST_CASE("keys are listed as one document or a line each") {
-  const Listed listed{{{cell, {"\xff", {"\xfe", {8}}}}, true}, {9}};
+  const Listed listed{{{cell, {"\xff", {"\xfe", {8}, {{8}, 1}}}}, true}, {9}};
   const HttpResponse all = render(request_of("GET", "/v1/kv?prefix=a&limit=2"), listed);
   CHECK(all.body ==
         R"({"revision":9,"keys":[{"key":"a","value":"x","revision":7,"created":5,"version":3},)"

@@ -66,8 +66,12 @@ TEST_CASE("the changes of a revision come together, as events or as lines") {
 
 TEST_CASE("the answer says what it is, and a stream why it ends") {
   const HttpRequest lines = with(request_of("GET", "/v1/watch"), "accept", "application/x-ndjson");
-  const Answer answer{
-      .id = {1}, .outcome = Watched{told}, .term = {2}, .applied = {42}, .leader = {}};
+  const Answer answer{.id = {1},
+                      .outcome = Watched{told},
+                      .term = {2},
+                      .applied = {42},
+                      .leader = {},
+                      .revisions = {{9}}};
   const HttpResponse response = render_answer(call_of(lines).topic, answer, {});
   CHECK(header_of(response, "Content-Type") == "application/x-ndjson");
   CHECK(header_of(response, "X-Graftd-Revision") == "9");

@@ -49,7 +49,8 @@ n1 t3 commits 4 to 4 by quorum
 > n2>n1 t3 accepted to 4
 > n1>n0 t3 forwarded: applied at 4
 n0 answers: applied at 4
-n0: follower t3, log 1 2 3 3, commit 3, vote n1
+n0 t3 commits 4 to 4 by leader
+n0: follower t3, log 1 2 3 3, commit 4, vote n1
 n1: leader t3, log 1 2 3 3, commit 4, vote n1
 n2: follower t3, log 1 2 3 3, commit 3, vote n1
 
@@ -61,7 +62,6 @@ status
 ---
 > n0>n1 t3 forward put b
 > n1>n0 t3 append after 4@3 [5@3 put b=2] commit 4
-n0 t3 commits 4 to 4 by leader
 > n1>n2 t3 append after 4@3 [5@3 put b=2] commit 4
 n2 t3 commits 4 to 4 by leader
 > n0>n1 t3 accepted to 5
@@ -69,6 +69,7 @@ n1 t3 commits 5 to 5 by quorum
 > n2>n1 t3 accepted to 5
 > n1>n0 t3 forwarded: applied at 5
 n0 answers: applied at 5
+n0 t3 commits 5 to 5 by leader
 n0: follower t3, log 1 2 3 3 3, commit 5, vote n1
 n1: leader t3, log 1 2 3 3 3, commit 5, vote n1
 n2: follower t3, log 1 2 3 3 3, commit 5, vote n1

@@ -11,7 +11,7 @@ get n0 a
 n0 answers: applied at 3
 n0 t2 commits 3 to 3 by quorum
 n0 answers: refused: the disk of the leader n0 is full, and no other server could take over; free some space there
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2
 
 space n0 enough
 quiet disk n0 held
@@ -23,7 +23,7 @@ get n0 a
 status
 ---
 n0 answers: refused: the disk of the leader n0 is full, and no other server could take over; free some space there
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2
 n0: leader t2, log 1 2 2, commit 3, vote n0
 
 space n0 enough

@@ -47,6 +47,7 @@ n1 t3 commits 4 to 4 by quorum
 > n2>n1 t3 accepted to 4
 > n1>n0 t3 forwarded: applied at 4
 n0 answers: applied at 4
-n0: follower t3, log 1 2 3 3, commit 3, vote n1
+n0 t3 commits 4 to 4 by leader
+n0: follower t3, log 1 2 3 3, commit 4, vote n1
 n1: leader t3, log 1 2 3 3, commit 4, vote n1
 n2: follower t3, log 1 2 3 3, commit 3, vote n1

@@ -39,6 +39,7 @@ n1 t3 candidate becomes leader: election-won, votes n1,n2, last 3@2
 > n1>n0 t3 append after 3@2 [4@3 noop] commit 3
 > n1>n2 t3 append after 3@2 [4@3 noop] commit 3
 n2 t3 leader is n1
+> n0>n1 t3 write in progress
 > n2>n1 t3 accepted to 4
 n1 t3 commits 4 to 4 by quorum
 n0: follower t3, log 1 2, commit 3, vote n0

@@ -58,4 +58,4 @@ n1 answers: missing
 > n1>n0 t3 heartbeat after 4@3 commit 4 round 2
 > n0>n1 t3 accepted to 4 round 2
 n1 answers: missing
-n1 answers: found 3 of 4
+n1 answers: found 3 of 2

@@ -34,7 +34,7 @@ n0 t2 commits 4 to 4 by quorum
 > n0>n1 t2 heartbeat after 4@2 commit 4 round 1
 n1 t2 commits 4 to 4 by leader
 > n1>n0 t2 accepted to 4 round 1
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2
 
 state n0 free
 state n1 free

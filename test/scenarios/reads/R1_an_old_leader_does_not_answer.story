@@ -22,7 +22,7 @@ n0: leader t2, log 1 2 2, commit 3, vote n0
 > n1>n2 t3 heartbeat after 5@3 commit 5 round 1
 n2 t3 commits 5 to 5 by leader
 > n2>n1 t3 accepted to 5 round 1
-n1 answers: found 2 of 5
+n1 answers: found 2 of 3
 
 # It comes back into touch, steps down, and asks the new leader.
 quiet sleep n1 100
@@ -44,5 +44,5 @@ n0 t3 commits 4 to 4 by leader
 n0 t3 commits 5 to 5 by leader
 > n2>n1 t3 accepted to 5 round 2
 > n0>n1 t3 accepted to 5 round 2
-> n1>n0 t3 forwarded: found 2 of 5
-n0 answers: found 2 of 5
+> n1>n0 t3 forwarded: found 2 of 3
+n0 answers: found 2 of 3

@@ -31,4 +31,4 @@ n1 t3 commits 3 to 4 by quorum
 > n1>n2 t3 heartbeat after 4@3 commit 4 round 1
 n2 t3 commits 3 to 4 by leader
 > n2>n1 t3 accepted to 4 round 1
-n1 answers: found 1 of 3
+n1 answers: found 1 of 2

@@ -17,5 +17,5 @@ n1 t2 commits 3 to 3 by leader
 > n0>n2 t2 heartbeat after 3@2 commit 3 round 1
 n2 t2 commits 3 to 3 by leader
 > n1>n0 t2 accepted to 3 round 1
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2
 > n2>n0 t2 accepted to 3 round 1

@@ -20,7 +20,7 @@ n1 t2 commits 3 to 3 by leader
 > n0>n2 t2 heartbeat after 3@2 commit 3 round 1
 n2 t2 commits 3 to 3 by leader
 > n2>n0 t2 accepted to 3 round 1
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2
 
 get n0 a
 drop n0>*
@@ -36,5 +36,5 @@ settle
 > n0>n1 t2 heartbeat after 3@2 commit 3 round 2
 > n0>n2 t2 heartbeat after 3@2 commit 3 round 2
 > n1>n0 t2 accepted to 3 round 2
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2
 > n2>n0 t2 accepted to 3 round 2

@@ -52,7 +52,7 @@ n1 t3 grants n1 a vote in term 3
 > n1>n2 t3 heartbeat after 5@3 commit 5 round 1
 n2 t3 commits 5 to 5 by leader
 > n2>n1 t3 accepted to 5 round 1
-n1 answers: found new of 5
+n1 answers: found new of 3
 n0: leader t2, log 1 2 2, commit 3, vote n0
 n1: leader t3, log 1 2 2 3 3, commit 5, vote n1
 n2: follower t3, log 1 2 2 3 3, commit 5, vote n1
@@ -77,5 +77,5 @@ n0 t3 commits 4 to 4 by leader
 n0 t3 commits 5 to 5 by leader
 > n2>n1 t3 accepted to 5 round 2
 > n0>n1 t3 accepted to 5 round 2
-> n1>n0 t3 forwarded: found new of 5
-n0 answers: found new of 5
+> n1>n0 t3 forwarded: found new of 3
+n0 answers: found new of 3

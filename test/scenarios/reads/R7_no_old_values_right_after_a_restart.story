@@ -23,7 +23,7 @@ n0 t3 persisted term 3 vote n0
 n0 t3 pre-candidate becomes candidate: pre-vote-won, last 4@2
 n0 t3 grants n0 a vote in term 3
 n0 t3 candidate becomes leader: election-won, votes n0, last 4@2
-n0 answers: found 2 of 4
+n0 answers: found 2 of 3
 n0 t3 commits 1 to 5 by quorum
 n0 t3 members at 1 committed: n0
 
@@ -56,5 +56,5 @@ n6 t2 commits 4 to 4 by leader
 > n6>n4 t2 accepted to 4
 > n4>n5 t2 heartbeat after 4@2 commit 4 round 1
 > n5>n4 t2 accepted to 4 round 1
-> n4>n5 t2 forwarded: found 2 of 4
-n5 answers: found 2 of 4
+> n4>n5 t2 forwarded: found 2 of 3
+n5 answers: found 2 of 3

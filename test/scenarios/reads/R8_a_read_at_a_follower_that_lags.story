@@ -18,5 +18,5 @@ n1: follower t2, log 1 2 2 2, commit 3, vote n0
 > n0>n1 t2 heartbeat after 4@2 commit 4 round 1
 n1 t2 commits 4 to 4 by leader
 > n1>n0 t2 accepted to 4 round 1
-> n0>n1 t2 forwarded: found 2 of 4
-n1 answers: found 2 of 4
+> n0>n1 t2 forwarded: found 2 of 3
+n1 answers: found 2 of 3

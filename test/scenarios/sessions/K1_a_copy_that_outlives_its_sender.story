@@ -20,6 +20,7 @@ n0 t2 commits 3 to 3 by quorum
 > n2>n0 t2 accepted to 3
 > n0>n1 t2 forwarded: applied at 3
 n1 answers: applied at 3
+n1 t2 commits 3 to 3 by leader
 
 wipe n1
 start n1
@@ -38,6 +39,7 @@ n0 t2 commits 6 to 6 by quorum
 > n2>n0 t2 accepted to 6 round 1
 > n0>n1 t2 forwarded: applied at 6
 n1 answers: applied at 6
+n1 t2 commits 6 to 6 by leader
 
 release copy
 settle
@@ -54,7 +56,6 @@ settle
 ---
 > n1>n0 t2 forward put c
 > n0>n1 t2 append after 6@2 [7@2 put c=3] commit 6 round 1
-n1 t2 commits 6 to 6 by leader
 > n0>n2 t2 append after 6@2 [7@2 put c=3] commit 6 round 1
 n2 t2 commits 6 to 6 by leader
 > n1>n0 t2 accepted to 7 round 1
@@ -62,6 +63,7 @@ n0 t2 commits 7 to 7 by quorum
 > n2>n0 t2 accepted to 7 round 1
 > n0>n1 t2 forwarded: applied at 7
 n1 answers: applied at 7
+n1 t2 commits 7 to 7 by leader
 
 quiet remove n0 n1
 quiet settle
@@ -79,6 +81,7 @@ n0 t2 commits 11 to 11 by quorum
 > n2>n0 t2 accepted to 11 round 3
 > n0>n1 t2 forwarded: applied at 11
 n1 answers: applied at 11
+n1 t2 commits 11 to 11 by leader
 
 release other
 settle

@@ -23,7 +23,7 @@ n0 t2 commits 4 to 4 by quorum
 > n0>n1 t2 heartbeat after 4@2 commit 4 round 1
 n1 t2 commits 4 to 4 by leader
 > n1>n0 t2 accepted to 4 round 1
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2
 
 put n0 x=2 as c1:1
 settle
@@ -54,7 +54,7 @@ n0 t2 commits 7 to 7 by quorum
 > n0>n1 t2 heartbeat after 7@2 commit 7 round 2
 n1 t2 commits 7 to 7 by leader
 > n1>n0 t2 accepted to 7 round 2
-n0 answers: found 3 of 6
+n0 answers: found 3 of 3
 
 delete n0 x as c1:101
 settle

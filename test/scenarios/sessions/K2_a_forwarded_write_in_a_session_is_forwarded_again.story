@@ -51,3 +51,4 @@ n1 t3 members at 1 committed: n0,n1,n2
 n2 t3 commits 4 to 5 by quorum
 > n2>n1 t3 forwarded: applied at 3
 n1 answers: applied at 3
+n1 t3 commits 4 to 5 by leader

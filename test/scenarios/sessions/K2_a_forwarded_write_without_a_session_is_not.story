@@ -21,5 +21,5 @@ n1 t2 link to n0 down
 > n2>n1 t3 heartbeat after 4@3 commit 4 round 2
 n1 t3 commits 3 to 4 by leader
 > n1>n2 t3 accepted to 4 round 2
-> n2>n1 t3 forwarded: found 1 of 3
-n1 answers: found 1 of 3
+> n2>n1 t3 forwarded: found 1 of 2
+n1 answers: found 1 of 2

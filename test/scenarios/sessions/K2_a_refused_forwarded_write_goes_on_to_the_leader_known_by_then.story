@@ -27,3 +27,4 @@ n2 t3 commits 4 to 4 by quorum
 > n1>n2 t3 accepted to 4
 > n2>n1 t3 forwarded: applied at 4
 n1 answers: applied at 4
+n1 t3 commits 4 to 4 by leader

@@ -33,9 +33,9 @@ n0 t2 commits 5 to 5 by quorum
 n1 t2 commits 4 to 4 by leader
 > n0>n1 t2 forwarded: refused: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:1 was carried out before is not known any more: read, and go on under another client name
 n1 answers: unknown: an earlier attempt may have been carried out; the last one was not: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:1 was carried out before is not known any more: read, and go on under another client name
+n1 t2 commits 5 to 5 by leader
 > n1>n0 t2 accepted to 5 round 1
 > n0>n1 t2 heartbeat after 5@2 commit 5 round 1
-n1 t2 commits 5 to 5 by leader
 > n0>n2 t2 heartbeat after 5@2 commit 5 round 1
 n2 t2 commits 5 to 5 by leader
 > n1>n0 t2 accepted to 5 round 1
@@ -46,4 +46,4 @@ settle
 ---
 > n0>n1 t2 heartbeat after 5@2 commit 5 round 2
 > n1>n0 t2 accepted to 5 round 2
-n0 answers: found 1 of 3
+n0 answers: found 1 of 2

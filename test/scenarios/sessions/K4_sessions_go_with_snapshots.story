@@ -90,5 +90,5 @@ n0 t4 saves its state at 9@4
 n0 t4 has saved its state at 9@4
 n0 t4 compacts its log to 9
 > n0>n2 t4 accepted to 9 round 1
-n2 answers: found 2 of 4
+n2 answers: found 2 of 3
 

@@ -16,4 +16,4 @@ n0 answers: applied at 4
 n0 t2 commits 4 to 4 by quorum
 n0 answers: applied at 3
 n0 t2 commits 5 to 5 by quorum
-n0 answers: found 2 of 4
+n0 answers: found 2 of 3

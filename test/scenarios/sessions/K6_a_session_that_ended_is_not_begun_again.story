@@ -19,6 +19,6 @@ n0 answers: refused: the session of client c1 has ended, because it was idle for
 n0 t2 commits 5 to 5 by quorum
 n0 answers: refused: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:2 was carried out before is not known any more: read, and go on under another client name
 n0 t2 commits 6 to 6 by quorum
-n0 answers: found 2 of 4
+n0 answers: found 2 of 3
 n0 answers: applied at 7
 n0 t2 commits 7 to 7 by quorum

@@ -36,10 +36,10 @@ n0 t3 compacts its log to 7
 n2 answers: missing
 > n2>n0 t3 heartbeat after 7@3 commit 7 round 2
 > n0>n2 t3 accepted to 7 round 2
-n2 answers: found 1 of 4
+n2 answers: found 1 of 3
 > n2>n0 t3 heartbeat after 7@3 commit 7 round 3
 > n0>n2 t3 accepted to 7 round 3
-n2 answers: found 1 of 6
+n2 answers: found 1 of 5
 n2: leader t3, state 7@3, log after 7:, commit 7, vote n2
 
 # The same after a restart, from the disk.
@@ -66,7 +66,7 @@ n0 t4 compacts its log to 8
 n2 answers: missing
 > n2>n0 t4 heartbeat after 8@4 commit 8 round 2
 > n0>n2 t4 accepted to 8 round 2
-n2 answers: found 1 of 4
+n2 answers: found 1 of 3
 n0: follower t4, state 8@4, log after 8:, commit 8, vote n2
 n1: follower t4, state 8@4, log after 8:, commit 8, vote n2
 n2: leader t4, state 8@4, log after 8:, commit 8, vote n2

@@ -13,7 +13,8 @@ drop *>*
 n2 t2 members at 3 appended: n0,n2
 > n1>n2 t2 accepted to 2 round 1
 
-quiet sleep * 2000
+# The request times out first; otherwise n2 would send it to the new leader.
+quiet sleep * 120000
 quiet tick n0
 quiet settle n0 n1
 quiet put n0 a=1

@@ -77,12 +77,12 @@ void ClientHistory::repeated(std::size_t operation, const Outcome& outcome) {
 void ClientHistory::check(const std::vector<Entry>& log) const {
   const std::vector<Effect> effects = effects_of(log);
   check_each_once(effects);
-  check_transactions(effects);
   KeyModel model;
   std::vector<KeyModel::Told> told;
   for (std::size_t i = 0; i < log.size(); ++i) {
     told.push_back(model.carry_out(log[i], effects[i].command, effects[i].carried_out));
   }
+  check_transactions(effects, told);
   require(model.leases() == 0, "a lease whose holder is silent ends (L2)", [&] {
     return std::to_string(model.leases()) + " are left";
   });
@@ -125,16 +125,19 @@ void ClientHistory::check_each_once(const std::vector<Effect>& log) const {
 
 // Each writes a value of its own, so two alike are one that was carried out twice. Those that write
 // nothing are by servers: they end an expired lease.
-void ClientHistory::check_transactions(const std::vector<Effect>& log) const {
+void ClientHistory::check_transactions(const std::vector<Effect>& log,
+                                       const std::vector<KeyModel::Told>& outcomes) const {
   std::set<std::string> written;
-  for (const Effect& effect : log) {
+  for (std::size_t i = 0; i < log.size(); ++i) {
+    const Effect& effect = log[i];
+    const bool was_rejected = outcomes[i].decision && outcomes[i].decision->flaw != Flaw::none;
     const auto* transaction = std::get_if<KeyTransaction>(&effect.command);
     const bool puts =
         transaction != nullptr &&
         std::ranges::any_of(transaction->then, [](const graftd::Operation& operation) {
           return std::holds_alternative<KeyValue>(operation);
         });
-    if (puts && effect.first) {
+    if (puts && effect.first && !was_rejected) {
       require(written.insert(encode_command(effect.command)).second,
               "a transaction is carried out once (K1)",
               [] { return std::string(); });

@@ -65,7 +65,8 @@ class ClientHistory {
   void check_against(const std::vector<Effect>& log,
                      const KeyModel& model,
                      const ClientOperation& operation) const;
-  void check_transactions(const std::vector<Effect>& log) const;
+  void check_transactions(const std::vector<Effect>& log,
+                          const std::vector<KeyModel::Told>& outcomes) const;
   static void check_repeats(const ClientOperation& operation);
   void check_each_once(const std::vector<Effect>& log) const;
   void check_refused(const std::map<Write, std::size_t>& written,

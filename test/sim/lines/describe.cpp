@@ -146,8 +146,10 @@ std::string describe_body(const AppendReply& it) {
 std::string describe_body(const InstallRequest& it) {
   std::string text = "state at " + at(it.position.index, it.position.term) + " part " +
                      std::to_string(it.part) + (it.head ? ", the last:" : ":");
-  if (!it.records.empty()) {
-    text += " " + std::to_string(it.records.size()) + " of sessions";
+  const auto sessions = std::ranges::count_if(
+      it.records, [](const Record& record) { return !is_page_of_history(record.name); });
+  if (sessions > 0) {
+    text += " " + std::to_string(sessions) + " of sessions";
   }
   for (const Cell& cell : it.cells) {
     text += " " + cell.key + "=" + cell.versioned.value;
@@ -194,7 +196,8 @@ std::string describe_command(const ChangeConfiguration& change) {
 }
 
 std::string describe_command(const CompactHistory& it) {
-  return "compact to " + (it.to ? "revision " + std::to_string(it.to->value) : "the current revision");
+  return "compact to " +
+         (it.to ? "revision " + std::to_string(it.to->value) : "the current revision");
 }
 
 std::string describe_command(const LeaseCheckpoint& it) {

@@ -113,11 +113,11 @@ TEST_CASE("entries with good checksums of their own must still form one chain") 
 TEST_CASE("a newer format is refused without a word about damage") {
   const Scratch scratch;
   make_log(scratch / "data");
-  change(scratch / "data", "PRAGMA user_version = 2");
+  change(scratch / "data", "PRAGMA user_version = 3");
   const Files before = files_in(scratch / "data");
   CHECK(refusal_at(scratch / "data") ==
         (scratch / "data/raft.db") +
-            " has format 2, and this graftd knows format 1 only; start the graftd that "
+            " has format 3, and this graftd knows format 2 only; start the graftd that "
             "wrote it");
   CHECK(files_in(scratch / "data") == before);
 }

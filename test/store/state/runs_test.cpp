@@ -65,7 +65,8 @@ void some_writes(Pair& pair, Random& random, bool with_history = false) {
                  EraseKeys{beginning_with("key" + std::to_string(random.below(10)))}};
       pair.apply(it);
       if (random.below(9) == 0) {
-        pair.apply(CompactHistory{Revision{pair.values.revisions().revision.value - random.below(50)}});
+        pair.apply(
+            CompactHistory{Revision{pair.values.revisions().revision.value - random.below(50)}});
       }
       continue;
     }
@@ -138,7 +139,8 @@ TEST_CASE("D10: a merge of several steps, with saves and restarts between them")
   while (life.store->tidy(1)) {
   }
   CHECK(life.stored(runs_there) == 1);
-  CHECK(life.stored(writes_there) + life.stored(cells_there) == life.pair.values.size());
+  CHECK(life.stored(writes_there) ==
+        life.pair.values.size());  // large keys have their counts there
 }
 
 TEST_CASE("a merge that finds no space goes on where it was") {
@@ -293,7 +295,7 @@ TEST_CASE("what is large goes to the cells at once, and an older run does not co
   CHECK(life.stored(cells_there) == 1);
   while (life.store->tidy(1)) {
   }
-  CHECK(life.stored(writes_there) == 1);
+  CHECK(life.stored(writes_there) == 2);  // "other", and the counts of "key"
   CHECK(life.stored(cells_there) == 1);
   life.pair.put("key", "small again");
   life.save();
