@@ -51,8 +51,13 @@ int report_write(ClientRun& run, CallAnswer answer) {
     return refuse(run, *response);
   }
   if (run.options.output == Output::json) {
-    const std::string index = header_or(*response, "x-graftd-index");
-    run.streams.out << "{\"ok\":true" << (index.empty() ? "" : ",\"index\":" + index) << "}\n";
+    run.streams.out << "{\"ok\":true";
+    for (const std::string field : {"index", "revision"}) {
+      if (const std::string number = header_or(*response, "x-graftd-" + field); !number.empty()) {
+        run.streams.out << ",\"" << field << "\":" << number;
+      }
+    }
+    run.streams.out << "}\n";
   } else if (run.options.output == Output::text) {
     run.streams.out << "OK\n";
   }

@@ -15,7 +15,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr unsigned status_gone = 410;
 constexpr std::size_t keys_a_page = 1000;
 
 std::string page_query(const ClientRun& run,
@@ -41,10 +40,6 @@ int each_key(ClientRun& run,
                       "GET", "/v1/kv", page_query(run, prefix, after, revision), "", Effect::read));
     if (!response) {
       return client_exit_unreachable;
-    }
-    if (response->status == status_gone && run.options.revision.empty() && !revision.empty()) {
-      revision.clear();  // nothing is known of the past yet: the rest is as it is now
-      continue;
     }
     boost::system::error_code failure;
     const json::value page = json::parse(response->body, failure);

@@ -209,6 +209,7 @@ HttpResponse version_of(const ApiFacts& facts) {
   append_json_string(body, facts.version);
   append_field(body, "etcdserver", etcd_server_version);
   append_field(body, "etcdcluster", etcd_cluster_version);
+  append_field(body, "storage", etcd_cluster_version);
   return json_response(200, body + "}");
 }
 
@@ -316,11 +317,14 @@ HttpResponse render_found(const ApiTopic& topic, Found found) {
   return response;
 }
 
-// Until a store has a history, the revision of a write is its index.
 HttpResponse render_applied(const ApiTopic& topic, const Applied& applied) {
   HttpResponse response;
   response.headers.reserve(headers_usual);
-  if (topic.route == ApiRoute::put_raw && applied.revision != Revision{}) {
+  if (applied.revision == Revision{}) {
+    return response;
+  }
+  response.headers.emplace_back("X-Graftd-Revision", std::to_string(applied.revision.value));
+  if (topic.route == ApiRoute::put_raw) {
     response.headers.emplace_back("ETag", etag_of(applied.revision));
   }
   return response;

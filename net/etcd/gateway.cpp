@@ -84,7 +84,8 @@ void answer_health_page(const std::shared_ptr<EtcdStore>& store, const HttpRespo
     const auto* status = std::get_if<StatusReport>(&answer.outcome);
     const bool is_well = status != nullptr && status->leader.has_value();
     respond(json_response(is_well ? 200 : 503,
-                          is_well ? R"({"health":"true"})" : R"({"health":"false"})"));
+                          is_well ? R"({"health":"true","reason":""})"
+                                  : R"({"health":"false","reason":"RAFT NO LEADER"})"));
   });
 }
 

@@ -125,16 +125,15 @@ class Place : public std::enable_shared_from_this<Place> {
     transaction.comparisons.push_back(was_created(key, 0));
     transaction.then.emplace_back(KeyValue{key, value_, lease});
     transaction.otherwise.emplace_back(ReadKeys{.keys = only(key)});
-    ask<Decided>(
-        TransactionRequest{std::move(transaction)},
-        EtcdStore::patience,
-        [](Place& self, const Answer&, const Decided& it) {
-          self.created =
-              it.decision.held
-                  ? it.revision
-                  : std::get<Listing>(it.decision.results.front()).cells.front().versioned.counts.created;
-          self.look();
-        });
+    ask<Decided>(TransactionRequest{std::move(transaction)},
+                 EtcdStore::patience,
+                 [](Place& self, const Answer&, const Decided& it) {
+                   self.created = it.decision.held ? it.revision
+                                                   : std::get<Listing>(it.decision.results.front())
+                                                         .cells.front()
+                                                         .versioned.counts.created;
+                   self.look();
+                 });
   }
 
   void look() {

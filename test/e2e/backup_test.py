@@ -46,7 +46,7 @@ class Backups(unittest.TestCase):
         node = self.restored()
         self.assertEqual(node.client("-o", "json", "get", "-prefix", "").stdout, then.stdout)
         self.assertGreater(then.stdout.count(b"\n"), 3001)
-        self.assertEqual(node.status()["revision"], revision)
+        self.assertGreater(node.status()["revision"], revision)
         self.assertEqual(len(node.ask("GET", "/v1/leases").json()["leases"]), 1)
 
     def test_that_of_a_follower_has_what_was_just_written_and_needs_no_leader(self):

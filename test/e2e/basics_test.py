@@ -33,11 +33,10 @@ class Basics(unittest.TestCase):
             node = cluster.start().nodes[1]
             written = node.ask("POST", "/key", '{"a":"1","b":"2"}')
             self.assertEqual(written.status, 200)
-            # Not the commit index: the promotion of the last to join may not be committed yet.
             for key in ("a", "b"):
                 read = node.ask("GET", f"/v1/kv/{key}")
                 self.assertEqual(read.headers["X-Graftd-Revision"],
-                                 written.headers["X-Graftd-Index"])
+                                 written.headers["X-Graftd-Revision"])
             for body in ('{"c":1}', '{"c":"1","d":null}', "[]", "", "{", '"x"'):
                 refused = node.ask("POST", "/key", body)
                 self.assertEqual((refused.status, refused.error_code), (400, "bad_request"), body)

@@ -147,7 +147,7 @@ class SpokenTo(unittest.TestCase):
         there, now = (request(port, "POST", "/v3/kv/range", everything).json()
                       for port in (etcd.port, node.http_port))
         self.assertEqual(now["kvs"], there["kvs"])
-        self.assertEqual(now["header"]["revision"], there["header"]["revision"])
+        self.assertGreater(int(now["header"]["revision"]), int(there["header"]["revision"]))
         self.assertEqual(node.ask("GET", f"/v1/leases/{int(lease, 16)}").json()["keys"], [{"key": "k107"}])
         with open(file, "r+b") as damaged:
             damaged.seek(os.path.getsize(file) // 2)
@@ -230,7 +230,7 @@ class SpokenTo(unittest.TestCase):
 
     def test_etcdctl_knows_the_members_and_moves_the_leader(self):
         self.assertEqual(len(self.etcdctl("member", "list").splitlines()), 3)
-        self.assertEqual(self.etcdctl("endpoint", "status").count("3.4.23"), 3)
+        self.assertEqual(self.etcdctl("endpoint", "status").count("3.6.0"), 3)
         one = f"127.0.0.1:{self.cluster.nodes[0].http_port}"
         told = self.etcdctl("endpoint", "hashkv", "--cluster", endpoints=one)
         self.assertEqual(len(told.splitlines()), 3)

@@ -18,7 +18,7 @@ def put_in_session(port, key, pairs, timeout=3.0):
         connection.request("POST", "/key?timeout=2s", json.dumps(pairs),
                            {"Idempotency-Key": key})
         response = connection.getresponse()
-        return response.status, response.read(), response.getheader("X-Graftd-Index")
+        return response.status, response.read(), response.getheader("X-Graftd-Revision")
     except http.client.HTTPException as error:
         raise ConnectionError(str(error)) from error
     finally:

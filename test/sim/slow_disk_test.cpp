@@ -22,8 +22,8 @@ std::uint64_t elections_won(Duration write, Duration heartbeat) {
   return cluster.counts.of(Mark::elections);
 }
 
-// A cluster with default timers whose disks can be slowed, and one client that writes in turn to each
-// member.
+// A cluster with default timers whose disks can be slowed, and one client that writes in turn to
+// each member.
 struct SlowedCluster {
   SlowedCluster(std::size_t voters, std::uint64_t seed) : cluster(plan_for(voters, seed)) {
     cluster.on_death = [](std::size_t) {};
@@ -52,15 +52,20 @@ struct SlowedCluster {
     }
   }
 
-  // Returns how many of the writes, one every 0.5 s, were acknowledged within etcd's timeout of 5 s.
+  // Returns how many of the writes, one every 0.5 s, were acknowledged within etcd's timeout of 5
+  // s.
   int write(int count) {
     int acknowledged = 0;
     for (int i = 0; i < count; ++i) {
       const auto n = static_cast<std::size_t>(i) % cluster.nodes.size();
       Node& node = *cluster.nodes[cluster.nodes[n]->running() ? n : (n + 1) % cluster.nodes.size()];
-      cluster.desk.ask(node, PutRequest{{{"key", "value"}}}, std::chrono::seconds(5), [&](const std::optional<Outcome>& outcome) {
-        acknowledged += outcome && std::holds_alternative<Applied>(*outcome) ? 1 : 0;
-      });
+      cluster.desk.ask(node,
+                       PutRequest{{{"key", "value"}}},
+                       std::chrono::seconds(5),
+                       [&](const std::optional<Outcome>& outcome) {
+                         acknowledged +=
+                             outcome && std::holds_alternative<Applied>(*outcome) ? 1 : 0;
+                       });
       run(milliseconds(500));
     }
     run(std::chrono::seconds(6));
@@ -78,7 +83,8 @@ struct SlowedCluster {
   Cluster cluster;
 };
 
-// Calls `check` with a new cluster for every nonempty subset of 3 and of 5 members and several disks.
+// Calls `check` with a new cluster for every nonempty subset of 3 and of 5 members and several
+// disks.
 template <class Check>
 void for_each_slow_subset(Check check) {
   for (const std::size_t voters : {3U, 5U}) {

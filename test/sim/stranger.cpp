@@ -84,7 +84,8 @@ MessageBody any_body(Chance& chance, Term near, Index last) {
     case 6:
       return InstallReply{.transfer = any(chance), .part = any(chance), .match = {any(chance)}};
     case 7:
-      return WriteInProgress{.waited = Duration(static_cast<std::int64_t>(any(chance))), .round = any(chance)};
+      return WriteInProgress{.waited = Duration(static_cast<std::int64_t>(any(chance))),
+                             .round = any(chance)};
     default:
       return ForwardReply{.request = {{any(chance)}, any(chance)}, .outcome = Unknown{"no"}};
   }

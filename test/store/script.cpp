@@ -113,7 +113,10 @@ class Author {
     saved_ = end_;
     SnapshotHead now = head();
     StateMachine::Unsaved unsaved = values_.take_unsaved();
-    add(StateWrite{SaveChanges{std::move(now), std::move(unsaved.commands), take_record_changes(values_, sessions_), std::move(unsaved.counts)}});
+    add(StateWrite{SaveChanges{std::move(now),
+                               std::move(unsaved.commands),
+                               take_record_changes(values_, sessions_),
+                               std::move(unsaved.counts)}});
   }
 
   void compact() {
@@ -139,7 +142,10 @@ class Author {
     History sent;
     while (std::optional<History::Page> page = values_.history().read(reader)) {
       sent.load(page->number, page->bytes);
-      parts.push_back({.first = parts.empty(), .records = {record_of(std::move(*page))}, .cells = {}, .head = {}});
+      parts.push_back({.first = parts.empty(),
+                       .records = {record_of(std::move(*page))},
+                       .cells = {},
+                       .head = {}});
     }
     sent.complete({}, reader.up_to);
     values_.history().go_on_from(sent, reader.up_to);

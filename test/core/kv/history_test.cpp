@@ -96,7 +96,8 @@ StateMachine sent(const StateMachine& store) {
 std::string describe(const KeyEvents& batch) {
   std::string text;
   for (const KeyEvent& event : batch.events) {
-    text += event.key + (event.now ? "=" + event.now->value : "") + "@" + std::to_string(event.at.value) + " ";
+    text += event.key + (event.now ? "=" + event.now->value : "") + "@" +
+            std::to_string(event.at.value) + " ";
   }
   return text;
 }
@@ -151,7 +152,8 @@ TEST_CASE("H5: a history that was stored is the same one, whenever it was stored
   }
 }
 
-TEST_CASE("H5: a history that is compacted while it is sent arrives as it was when the transfer began") {
+TEST_CASE(
+    "H5: a history that is compacted while it is sent arrives as it was when the transfer began") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Life life(seed);
     for (int i = 0; i < 2000; ++i) {
@@ -215,7 +217,11 @@ TEST_CASE("the events of a transaction are in the order of its operations, also 
   store.apply({1}, encode_command(Put{{{"z", "0"}}}));
   const InnerTransaction put_n{{{.then = {KeyValue{"n", "3"}}}}};
   const InnerTransaction delete_n{{{.then = {EraseKeys{only("n")}}}}};
-  store.apply({2}, encode_command(KeyTransaction{.then = {EraseKeys{only("z")}, KeyValue{"u", "1"}, put_n, KeyValue{"a", "2"}, delete_n}}));
+  store.apply(
+      {2},
+      encode_command(KeyTransaction{
+          .then = {
+              EraseKeys{only("z")}, KeyValue{"u", "1"}, put_n, KeyValue{"a", "2"}, delete_n}}));
   const std::string expected = "z@3 u=1@3 n=3@3 a=2@3 n@3 ";
   CHECK(describe(store.events_of(beginning_with(""), {3}, false)) == expected);
   CHECK(describe(store.events_of(only("n"), {3}, false)) == "n=3@3 n@3 ");
@@ -253,10 +259,12 @@ TEST_CASE("a bumped revision compacts everything before it, and the store goes o
 
 TEST_CASE("a bump by the clock grows with the clock and stays exact in JSON") {
   constexpr std::int64_t now_us = 1'800'000'000'000'000;
-  for (const std::uint64_t from : {std::uint64_t{7}, std::uint64_t{now_us} - 5, std::uint64_t{now_us} * 2}) {
+  for (const std::uint64_t from :
+       {std::uint64_t{7}, std::uint64_t{now_us} - 5, std::uint64_t{now_us} * 2}) {
     const Revision first = bumped_revision({from}, {.wall_us = now_us});
     CHECK(first.value > from);
-    CHECK(bumped_revision({from}, {.wall_us = now_us + 1'000'000}).value == first.value + 1'000'000);
+    CHECK(bumped_revision({from}, {.wall_us = now_us + 1'000'000}).value ==
+          first.value + 1'000'000);
   }
   CHECK(bumped_revision({7}, {.wall_us = -1}).value > 1'000'000'000);
   CHECK(bumped_revision({7}, {.by = ~std::uint64_t{0}}).value < json_safe_limit);

@@ -60,7 +60,8 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders, "L2: a silent lease expires although leader
   CHECK(now <= Instant(12s));
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a keep-alive after a checkpoint holds under the next leader") {
+TEST_CASE_FIXTURE(LeaseUnderLeaders,
+                  "L1: a keep-alive after a checkpoint holds under the next leader") {
   run(5s);
   REQUIRE(leases.find(id)->deadline != Duration{});
   renew();
@@ -71,7 +72,8 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a keep-alive after a checkpoint holds 
   CHECK(has_expired);
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a keep-alive also clears a checkpoint that is not applied yet") {
+TEST_CASE_FIXTURE(LeaseUnderLeaders,
+                  "L1: a keep-alive also clears a checkpoint that is not applied yet") {
   std::optional<LeaseCheckpoint> proposed;
   while (!proposed) {
     lessor.advance(now += 50ms, true);
@@ -81,7 +83,8 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a keep-alive also clears a checkpoint 
   CHECK(lessor.renew(id, *leases.find(id), applied).has_value());
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: time without a quorum and pauses of the leader do not count") {
+TEST_CASE_FIXTURE(LeaseUnderLeaders,
+                  "L1: time without a quorum and pauses of the leader do not count") {
   run(1min, false);
   now += 1min;
   run(5s);

@@ -16,6 +16,7 @@ import sys
 KEYS = ["a", "b", "c", "ca", "cb", "d"]
 VALUES = ["", "1", "2", "x", "yy"]
 LEASES = [7101, 7102, 7103]
+REVISION_FILTERS = ("min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision")
 # etcd 3.4 and graftd repeat an error's "message" in the field "error"; etcd 3.6 does not.
 NOT_COMPARED = ("cluster_id", "member_id", "raft_term", "error")
 
@@ -82,7 +83,7 @@ class Requests:
         for flag in ("serializable", "keys_only", "count_only"):
             if self.happens(0.1):
                 wanted[flag] = True
-        for name in REVISIONS[-4:]:
+        for name in REVISION_FILTERS:
             if self.happens(0.05):
                 wanted[name] = self.past()
         return wanted

@@ -7,11 +7,12 @@ import os
 import queue
 import signal
 import ssl
+import subprocess
 import threading
 import time
 import unittest
 
-from harness import Cluster, Node, chaos, request, run_graftd, serial, wait_until
+from harness import Cluster, Node, chaos, graftd, request, run_graftd, serial, wait_until
 
 REQUIRE_LEADER = {"Grpc-Metadata-hasleader": "true"}
 
@@ -121,6 +122,18 @@ class Revisions(Guarantees):
 
 
 class Compaction(Guarantees):
+    def test_a_listing_whose_revision_is_compacted_between_two_pages_fails(self):
+        cluster, node = self.start(1)
+        for page in "ab":
+            pairs = {f"{page}{number}": "v" * 500 for number in range(1000)}
+            self.assertEqual(node.ask("POST", "/key", json.dumps(pairs)).status, 200)
+        command = [graftd(), "client", "-endpoints", cluster.endpoints(), "get", "-prefix", ""]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as client:
+            client.stdout.read(1)  # The first page exceeds the pipe's capacity, so the client blocks.
+            call(node, "kv/compaction", revision=put(node, "b0", "newer"))
+            _, errors = client.communicate(timeout=20)
+        self.assertEqual(client.returncode, 1, errors)
+
     def test_a_watch_that_keeps_up_survives_a_compaction_after_every_write(self):
         _, node = self.start(1, "-http-threads", "2")
         busy, quiet = self.watch(node, "busy"), self.watch(node, "quiet")

@@ -11,6 +11,7 @@ import zlib
 from harness import Cluster, run_graftd, wait_until
 
 MAGIC = b"graftd peer "
+WIRE_VERSION = b"\6"
 
 
 def number(value):
@@ -27,14 +28,14 @@ def frame(payload):
 
 
 def speak(node, context, claimed):
-    """In version 3: greets as a later start of `claimed`, writes a key, reads one. What came back."""
+    """Greets as a later start of `claimed`, writes a key, reads one. What came back."""
     status = node.status()
     start = number(time.time_ns() // 1000)
-    said = frame(MAGIC + b"\3" + text(status["cluster"]) + text(claimed["id"]) +
-                 int(claimed["directory"], 16).to_bytes(8, "little") + start + text(node.id))
+    said = frame(MAGIC + WIRE_VERSION + text(status["cluster"]) + text(claimed["id"]) +
+                 int(claimed["directory"], 16).to_bytes(8, "little") + start + text(node.id) + b"\0\0\0")
     for count, asked in enumerate((b"\2\1" + text("planted") + text("x"), b"\1" + text("secret")), 1):
         said += frame(b"\6" + start + number(count) + b"\0\0" + number(status["term"]) +
-                      number(10_000_000) + asked)
+                      number(10_000_000) + asked + b"\0")
     came = b""
     link = socket.create_connection(("127.0.0.1", node.raft_port), 3)
     try:
@@ -105,7 +106,7 @@ class PeerPort(unittest.TestCase):
                     with context.wrap_socket(link, server_side=True) as link:
                         if text(status["cluster"]) + text(leader.id) in link.recv(9999):
                             link.sendall(frame(
-                                MAGIC + b"\5\0\0" + text(status["cluster"]) + text(claimed) +
+                                MAGIC + WIRE_VERSION + b"\0\0" + text(status["cluster"]) + text(claimed) +
                                 int(status["directory"], 16).to_bytes(8, "little") + b"\0\0\0"))
                             return link.recv(9999)
 

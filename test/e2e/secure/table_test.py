@@ -92,7 +92,8 @@ class Table(unittest.TestCase):
         other = self.enterContext(Cluster(1, secure=True))
         shutil.copy(cluster.certs("ca.crt"), other.certs("admin"))
         for words in ("user set admin admin", "user set ended admin", "role set idle",
-                      "role set reader read=app/", "role set writer write=app/", "put app/e/1 x"):
+                      "role set reader read=app/", "role set writer write=app/", "put app/e/1 x",
+                      "compact"):
             self.do(*words.split())
         anybody, ended = cluster.certs("anybody"), self.do("token", "new", "admin", "-ttl", "1s")
         self.callers = {

@@ -43,7 +43,7 @@ class Users(unittest.TestCase):
                                   "token", "new", "eve", "-role", "admin")
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(b"certificate", done.stderr)
-                self.assertEqual(status_of(cluster.nodes[0], ""), 200)
+                self.assertEqual(status_of(cluster.nodes[0], ""), 401 if secure else 200)
 
     def test_it_is_closed_from_the_first_answer_on(self):
         """Of a node that is sent the state, one that reads it from its disk, and one of a backup."""

@@ -70,10 +70,14 @@ class GatedNode {
     has_post_.notify_one();
   }
 
-  void ask_replica(const Request& request, Instant deadline, const std::optional<AuthGuard>& guard, const TakeAnswer& done) {
+  void ask_replica(const Request& request,
+                   Instant deadline,
+                   const std::optional<AuthGuard>& guard,
+                   const TakeAnswer& done) {
     requests.push_back(request);
     waiting_.emplace(++asked_, done);
-    const Effects out = server_.step(start(), ClientRequest{{asked_}, request, deadline, "", guard});
+    const Effects out =
+        server_.step(start(), ClientRequest{{asked_}, request, deadline, "", guard});
     for (const Answer& answer : out.answers) {
       if (auto asked = waiting_.extract(answer.id.value)) {
         asked.mapped()(answer);

@@ -168,15 +168,19 @@ TEST_CASE_FIXTURE(Shop, "a lease is no way to the keys of others") {
   }
 }
 
-TEST_CASE_FIXTURE(Shop, "a lease is authorized by the keys that it has when the request takes effect") {
+TEST_CASE_FIXTURE(Shop,
+                  "a lease is authorized by the keys that it has when the request takes effect") {
   const LeaseId id{77};
   const auto till = visit(named("till"), Need::keys);
-  for (const Request& request : {doing(EndLease{id}), doing(KeyValue{"shop/b", "", id}), Request(RenewRequest{id})}) {
-    // The lease does not exist when the request is authorized, but does when it reaches the replica.
+  for (const Request& request :
+       {doing(EndLease{id}), doing(KeyValue{"shop/b", "", id}), Request(RenewRequest{id})}) {
+    // The lease does not exist when the request is authorized, but does when it reaches the
+    // replica.
     const KeyTransaction grant{.then = {GrantLease{id, 1min}, KeyValue{"bank", "1", id}}};
     gate.outlets().ask(TransactionRequest{grant}, far, {}, [](const Answer&) {});
     Outcome outcome;
-    gate.ask(till.get(), Request(request), far, {}, [&](const Answer& it) { outcome = it.outcome; });
+    gate.ask(
+        till.get(), Request(request), far, {}, [&](const Answer& it) { outcome = it.outcome; });
     work();
     CHECK(is(outcome, ErrorCode::forbidden));
     CHECK(std::holds_alternative<Found>(ask(named("ann"), GetRequest{"bank"})));
@@ -203,7 +207,8 @@ TEST_CASE_FIXTURE(Shop, "lease IDs are random and exact in JSON") {
   CHECK(high_bits.size() > 15);
 }
 
-TEST_CASE_FIXTURE(Shop, "without authentication, a node with TLS serves only callers with a certificate") {
+TEST_CASE_FIXTURE(
+    Shop, "without authentication, a node with TLS serves only callers with a certificate") {
   decide_elsewhere(Roster{});
   for (const Need need : {Need::keys, Need::observe, Need::user, Need::admin}) {
     CHECK(is(ask({}, GetRequest{"a"}, need), ErrorCode::unauthenticated));
@@ -217,8 +222,10 @@ TEST_CASE_FIXTURE(Shop, "only a client certificate creates the first user") {
   const auto creates = [&](const Certified& certificate) {
     const Visitor who{.certified = std::make_shared<Certified>(certificate)};
     bool is_created = false;
-    change_roster({visit(who, Need::admin), far, [](const Outcome&) {}},
-                  [](Roster& roster) { return set_user(roster, "first", {"admin"}); }, [&] { is_created = true; });
+    change_roster(
+        {visit(who, Need::admin), far, [](const Outcome&) {}},
+        [](Roster& roster) { return set_user(roster, "first", {"admin"}); },
+        [&] { is_created = true; });
     work();
     return is_created;
   };

@@ -253,7 +253,7 @@ TEST_CASE("livez and version need no replica") {
   CHECK(dead.status == 503);
   CHECK(dead.body.find("has done nothing for 61 s; restart it") != std::string::npos);
   CHECK(render_local(call_of(request_of("GET", "/version")).topic, facts).body ==
-        R"({"version":"0.1.0","etcdserver":"3.6.0","etcdcluster":"3.6.0"})"
+        R"({"version":"0.1.0","etcdserver":"3.6.0","etcdcluster":"3.6.0","storage":"3.6.0"})"
         "\n");
 }
 

@@ -53,7 +53,7 @@ TEST_CASE("a put is a transaction only if it has options") {
   };
   CHECK_FALSE(is_transaction(""));
   CHECK(is_transaction(R"(,"prev_kv":true)"));
-  CHECK(node.ask("/kv/range", R"({"key":"YQ=="})").body.find(R"("version":"3")") !=
+  CHECK(node.ask("/kv/range", R"({"key":"YQ=="})").body.find(R"("version":"2")") !=
         std::string::npos);
 }
 

@@ -57,13 +57,13 @@ struct Pair {
       parts.push_back(
           {.first = parts.empty(), .records = {{name, bytes}}, .cells = {}, .head = {}});
     }
-      History::Reader reader = values.history().read_from_here(values.revisions().revision);
-      while (std::optional<History::Page> page = values.history().read(reader)) {
-        parts.push_back({.first = parts.empty(),
-                         .records = {record_of(std::move(*page))},
-                         .cells = {},
-                         .head = {}});
-      }
+    History::Reader reader = values.history().read_from_here(values.revisions().revision);
+    while (std::optional<History::Page> page = values.history().read(reader)) {
+      parts.push_back({.first = parts.empty(),
+                       .records = {record_of(std::move(*page))},
+                       .cells = {},
+                       .head = {}});
+    }
     values.open_view(node0);
     while (!values.view_is_read(node0)) {
       SavePart part{.first = parts.empty(), .records = {}, .cells = {}, .head = {}};

@@ -280,11 +280,9 @@ TEST_CASE(
   change(path, "CREATE TABLE more(a)");
   expect("tables are not those");
   change(path, "PRAGMA user_version=9");
-  expect(
-      "has format 9, and this graftd knows formats 4 and 5 only; start the graftd that wrote it");
+  expect("has format 9, and this graftd knows format 6 only; start the graftd that wrote it");
   change(path, "PRAGMA user_version=3");
-  expect(
-      "has format 3, and this graftd knows formats 4 and 5 only; start the graftd that wrote it");
+  expect("has format 3, and this graftd knows format 6 only; start the graftd that wrote it");
   put_bytes(path + "/state.db", "");
   expect("header");
   expect("is an old copy", {{504}, {2}, {1}});
