@@ -70,7 +70,7 @@ sub played {
   return (sort { $b <=> $a } $seeds =~ /set\($_[0] (\d+)\)/g)[0] // 0;
 }
 
-my $checks = "docs/internals/checks.md";
+my $checks = "docs/reference/invariants.md";
 my @numbers = (
   [$doc, "`test/scenarios`): N of them", scalar(@stories)],
   [$doc, "`test/mutants`): N of them", scalar(@planted)],

@@ -23,7 +23,7 @@ END
   printf 'def test_S15_K5_e(self):\n' >"$tree/test/e2e/e_test.py"
   printf '  require(yes, "one vote a term (V3, V4)", where);\n' >"$tree/test/sim/f.cpp"
   printf 'Of the bugs in `test/mutants`, 0 break a property. The suite `sim-full` plays 0 of them.\n' \
-    >"$tree/docs/internals/checks.md"
+    >"$tree/docs/reference/invariants.md"
   printf '| `V1_b` | 30 | 1 |\n' >>"$tree/numbers"
   mv "$tree/numbers" "$tree/docs/internals/reliability.md"
   printf '| %s | title |  |\n' C1 C2 V1 V3 V4 C21 M7 S15 K5 >>"$tree/docs/internals/reliability.md"
@@ -62,7 +62,7 @@ touch "$tree/test/scenarios/log/C2_b.story"
 expect 'one story more than a document says' 1 'reliability.md:1: there are 2, not 1; run this with'
 sed -i 's/set(seeds 9000)/set(seeds 8000)/' "$tree/test/sim/CMakeLists.txt"
 expect 'fewer seeds than a document says' 1 'reliability.md:2: there are 8,000, not 9,000'
-sed -i 's/plays/has/' "$tree/docs/internals/checks.md"
+sed -i 's/plays/has/' "$tree/docs/reference/invariants.md"
 expect 'a number that nobody tells any more' 1 'does not say "The suite `sim-full` plays 8 of them"'
 touch "$tree/test/scenarios/log/R9_x.story"
 expect 'a test without a row' 1 'there is no row R9, but a test in R9_x.story'

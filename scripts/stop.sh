@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Ends what scripts/run.sh and the commands of docs/operate/docker.md started, and removes the network.
+# Ends what scripts/run.sh and the commands of docs/operations/docker.md started, and removes the network.
 # Volumes of nodes are kept unless --volumes is given.
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)

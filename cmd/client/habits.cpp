@@ -23,7 +23,7 @@ constexpr std::string_view by_program =
 constexpr std::string_view no_previous =
     "an answer does not tell the value before; `graftd client get -revision N KEY` reads it";
 constexpr std::string_view by_login =
-    "people use `graftd client login NAME`, programs a token: docs/operate/security.md tells how";
+    "people use `graftd client login NAME`, programs a token: docs/operations/security.md tells how";
 constexpr std::string_view by_certs =
     "TLS takes one flag, -certs DIR: a folder with ca.crt, tls.crt and tls.key, as `graftd cert "
     "new` makes it";

@@ -16,7 +16,7 @@ struct Violations {
   std::vector<std::string> examples;
 };
 
-// The result of a model check. docs/guide/client.md lists the rules.
+// The result of a model check. docs/guides/command-line-client.md lists the rules.
 struct Report {
   std::map<std::string, Violations> violations;  // by rule name
   std::map<std::string, std::size_t> checked;    // how many items of each kind were checked

@@ -143,7 +143,7 @@ void add_http(MetricsText& out, const HttpFigures& http) {
               http.refusals);
 }
 
-// What can fill up, and what happens then, is in docs/operate/monitoring.md.
+// What can fill up, and what happens then, is in docs/operations/monitoring.md.
 void add_queues(MetricsText& out, const NodeFigures& figures) {
   struct Queue {
     std::string_view name;

@@ -32,7 +32,7 @@ struct NodeFigures {
   std::uint64_t free_bytes = 0;
 };
 
-// All of them; docs/operate/monitoring.md has the same in a table.
+// All of them; docs/operations/monitoring.md has the same in a table.
 void add_metrics(MetricsText& out, const NodeFigures& figures);
 
 }  // namespace graftd

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. They expect the scrape job to be called "graftd". What to do about each
-# is in docs/operate/monitoring.md, where `runbook` leads.
+# is in docs/operations/monitoring.md, where `runbook` leads.
 groups:
   - name: graftd
     rules:
@@ -9,7 +9,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} does not answer'
-          runbook: docs/operate/monitoring.md#graftdnodedown
+          runbook: docs/operations/monitoring.md#graftdnodedown
 
       - alert: GraftdNoLeader
         expr: graftd_has_leader == 0
@@ -17,14 +17,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} knows no leader: it can neither write nor read'
-          runbook: docs/operate/monitoring.md#graftdnoleader
+          runbook: docs/operations/monitoring.md#graftdnoleader
 
       - alert: GraftdLeaderChangesOften
         expr: increase(graftd_leader_changes_total[15m]) > 4
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has seen {{ $value | printf "%.0f" }} leaders in 15 minutes'
-          runbook: docs/operate/monitoring.md#graftdleaderchangesoften
+          runbook: docs/operations/monitoring.md#graftdleaderchangesoften
 
       - alert: GraftdMemberAway
         expr: graftd_peer_up == 0
@@ -32,7 +32,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'the leader {{ $labels.instance }} does not hear {{ $labels.peer }}'
-          runbook: docs/operate/monitoring.md#graftdmemberaway
+          runbook: docs/operations/monitoring.md#graftdmemberaway
 
       - alert: GraftdMemberLags
         expr: graftd_peer_lag_entries > 5000 and graftd_peer_up == 1
@@ -40,7 +40,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.peer }} is {{ $value }} entries behind the leader'
-          runbook: docs/operate/monitoring.md#graftdmemberlags
+          runbook: docs/operations/monitoring.md#graftdmemberlags
 
       - alert: GraftdDiskSlow
         expr: histogram_quantile(0.99, rate(graftd_log_sync_duration_seconds_bucket[5m])) > 0.1
@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'the disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for one write in a hundred'
-          runbook: docs/operate/monitoring.md#graftddiskslow
+          runbook: docs/operations/monitoring.md#graftddiskslow
 
       - alert: GraftdDiskFillsUp
         expr: graftd_disk_free_bytes < 4 * graftd_disk_reserve_bytes
@@ -56,7 +56,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B left for its data'
-          runbook: docs/operate/monitoring.md#graftddiskfillsup
+          runbook: docs/operations/monitoring.md#graftddiskfillsup
 
       - alert: GraftdRequestsFail
         expr: >-
@@ -66,7 +66,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} fails {{ $value | printf "%.1f" }} requests a second: {{ $labels.code }}'
-          runbook: docs/operate/monitoring.md#graftdrequestsfail
+          runbook: docs/operations/monitoring.md#graftdrequestsfail
 
       - alert: GraftdQueueFillsUp
         expr: >-
@@ -76,11 +76,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.queue }} of {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit'
-          runbook: docs/operate/monitoring.md#graftdqueuefillsup
+          runbook: docs/operations/monitoring.md#graftdqueuefillsup
 
       - alert: GraftdMessagesRefused
         expr: increase(graftd_peer_refused_messages_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} was sent messages that no sound member sends'
-          runbook: docs/operate/monitoring.md#graftdmessagesrefused
+          runbook: docs/operations/monitoring.md#graftdmessagesrefused

@@ -17,7 +17,7 @@ tests:
           - exp_labels: {severity: critical, instance: 'node0:11000'}
             exp_annotations:
               summary: 'node0:11000 knows no leader: it can neither write nor read'
-              runbook: docs/operate/monitoring.md#graftdnoleader
+              runbook: docs/operations/monitoring.md#graftdnoleader
 
   - name: a disk is slow when one write in a hundred takes too long
     interval: 1m
@@ -41,7 +41,7 @@ tests:
           - exp_labels: {severity: warning, instance: slow}
             exp_annotations:
               summary: 'the disk of slow takes 190ms for one write in a hundred'
-              runbook: docs/operate/monitoring.md#graftddiskslow
+              runbook: docs/operations/monitoring.md#graftddiskslow
 
   - name: a queue is told with its name, whatever it counts
     interval: 15s
@@ -65,11 +65,11 @@ tests:
           - exp_labels: {severity: warning, instance: a, queue: requests}
             exp_annotations:
               summary: 'requests of a is at 97.66% of its limit'
-              runbook: docs/operate/monitoring.md#graftdqueuefillsup
+              runbook: docs/operations/monitoring.md#graftdqueuefillsup
           - exp_labels: {severity: warning, instance: a, queue: log}
             exp_annotations:
               summary: 'log of a is at 92% of its limit'
-              runbook: docs/operate/monitoring.md#graftdqueuefillsup
+              runbook: docs/operations/monitoring.md#graftdqueuefillsup
 
   - name: a client that asks for nonsense is no failure of the cluster
     interval: 1m
@@ -85,4 +85,4 @@ tests:
           - exp_labels: {severity: critical, instance: a, code: no_quorum}
             exp_annotations:
               summary: 'a fails 2.0 requests a second: no_quorum'
-              runbook: docs/operate/monitoring.md#graftdrequestsfail
+              runbook: docs/operations/monitoring.md#graftdrequestsfail

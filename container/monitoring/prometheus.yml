@@ -1,5 +1,5 @@
 # Scrapes the three nodes and vizor of container/compose.yaml; put your own addresses in their place.
-# docs/operate/monitoring.md says what the metrics mean.
+# docs/operations/monitoring.md says what the metrics mean.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -8,7 +8,7 @@
 namespace graftd {
 
 // {"if":[{"key":"a","revision":7}],"then":[{"put":"a","value":"x"}],"else":[{"get":"a"}]}
-// (docs/guide/http.md#transactions)
+// (docs/reference/http-api.md#transactions)
 Reading read_transaction(const Asked& asked);
 
 // What came of a transaction, of a write with a condition, or of erasing many keys.

@@ -6,7 +6,7 @@ Usage: scripts/bench.sh [--rounds N] [--seconds N] [--only PART[,PART]] [--write
   --seconds N   that a round measures, after one second of warming up (default 5)
   --only PART   of machine, rates, values, ranges, gaps, memory, keys, snapshots, idle, trace,
                 watches, leases, backup, grpc, tls; else all
-  --write       the table goes into docs/internals/benchmarks.md as well
+  --write       the table goes into docs/reference/performance.md as well
 The part grpc needs etcd's own tool `benchmark`, named by ETCD_BENCHMARK.
 
    or: scripts/bench.sh --beside PATH [--beside PATH] [--rounds N] [--seconds N] [--only PART[,PART]]
@@ -33,7 +33,7 @@ from clusters import PROGRAM
 from harness import REPOSITORY, Vizor, wait_until
 from loads import SteadyWrites, bench, fill, no_errors, wrk
 
-REPORT = os.path.join(REPOSITORY, "docs", "internals", "benchmarks.md")
+REPORT = os.path.join(REPOSITORY, "docs", "reference", "performance.md")
 
 
 class Table:

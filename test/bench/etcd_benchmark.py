@@ -1,4 +1,4 @@
-"""Both by gRPC, loaded by etcd's own tool `benchmark`; docs/internals/benchmarks.md builds it."""
+"""Both by gRPC, loaded by etcd's own tool `benchmark`; docs/reference/performance.md builds it."""
 
 import os
 import re

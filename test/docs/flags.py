@@ -10,9 +10,9 @@ import tempfile
 from pages import Finding
 
 # Where all flags of a subcommand are explained.
-HOMES = {"node": "docs/operate/settings.md", "client": "docs/guide/client.md",
-         "vizor": "docs/guide/vizor.md", "chaos": "docs/guide/chaos.md"}
-RULES = "docs/internals/checks.md"
+HOMES = {"node": "docs/reference/configuration.md", "client": "docs/guides/command-line-client.md",
+         "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md"}
+RULES = "docs/reference/invariants.md"
 # What the arguments of these images are given to.
 IMAGES = {"raft-demo": ["node"], "raft-client": ["client"]}
 FLAG = re.compile(r"--?([a-zA-Z][\w-]*)")

@@ -18,7 +18,7 @@ esac
 """
 README = """# Small
 
-See [settings](docs/operate/settings.md#all-of-them), and run `graftd node -id a`.
+See [settings](docs/reference/configuration.md#all-of-them), and run `graftd node -id a`.
 
 ```shell
 export PATH=$PWD/build/release:$PATH WORD=word
@@ -46,7 +46,7 @@ class Documents(unittest.TestCase):
         self.folder = tempfile.TemporaryDirectory()
         self.addCleanup(self.folder.cleanup)
         self.write("README.md", README)
-        self.write("docs/operate/settings.md", SETTINGS)
+        self.write("docs/reference/configuration.md", SETTINGS)
         self.write("graftd", PROGRAM)
         os.chmod(os.path.join(self.folder.name, "graftd"), 0o755)
 
@@ -85,8 +85,8 @@ class Documents(unittest.TestCase):
         self.expect("there is no docs/none.md", "links")
 
     def test_a_link_to_no_heading(self):
-        self.write("README.md", README + "[x](docs/operate/settings.md#none)\n")
-        self.expect("docs/operate/settings.md has #all-of-them, #settings", "links")
+        self.write("README.md", README + "[x](docs/reference/configuration.md#none)\n")
+        self.expect("docs/reference/configuration.md has #all-of-them, #settings", "links")
 
     def test_a_picture_that_is_not_there(self):
         self.write("README.md", README + '<source media="(x: y)"\n  srcset="none.png">\n')
@@ -130,7 +130,7 @@ class Documents(unittest.TestCase):
         self.expect("graftd node has no flag -idd", "flags")
 
     def test_a_flag_that_no_page_explains(self):
-        self.write("docs/operate/settings.md", SETTINGS.replace("`-quiet`", "something"))
+        self.write("docs/reference/configuration.md", SETTINGS.replace("`-quiet`", "something"))
         self.expect("`graftd node` has -quiet, and this page does not tell of it; its help says: "
                     "say less", "flags")
 

@@ -93,7 +93,7 @@ LACKS = [
     ("client kv export", "snapshot save FILE"),
     ("client snapshot restore x", "graftd restore -id ID FILE DATA-DIR"),
     ("client lease grant 60", "write 60s for seconds"),
-    ("client auth enable", "docs/operate/security.md"),
+    ("client auth enable", "docs/operations/security.md"),
     ("client --cacert x get a", "TLS"),
     ("client -endpoints https://a:1 get a", "TLS"),
     ("agent -dev", "in a directory"),

@@ -9,7 +9,7 @@ import unittest
 from harness import REPOSITORY, Cluster, Vizor, request, run_client, serial
 
 MONITORING = os.path.join(REPOSITORY, "container", "monitoring")
-PAGE = os.path.join(REPOSITORY, "docs", "operate", "monitoring.md")
+PAGE = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
 
 
 def promtool(*arguments, stdin=""):
@@ -123,7 +123,7 @@ class Watching(unittest.TestCase):
         alerts = re.findall(r"- alert: (\w+)", text)
         self.assertEqual(len(alerts), 10)
         self.assertEqual(re.findall(r"^### (Graftd\w+)$", page, re.MULTILINE), alerts)
-        self.assertEqual(re.findall(r"runbook: docs/operate/monitoring\.md#(\w+)", text),
+        self.assertEqual(re.findall(r"runbook: docs/operations/monitoring\.md#(\w+)", text),
                          [alert.lower() for alert in alerts])
         self.check_names(" ".join(re.findall(r"expr: (.*?)\n +(?:for|labels):", text, re.DOTALL)))
         self.assertEqual(promtool("check", "rules", rules), "")

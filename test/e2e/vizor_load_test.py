@@ -1,4 +1,4 @@
-"""The goals U8 and U13 of docs/internals/page.md, and vizor's memory. What takes long only runs with
+"""The goals U8 and U13 of docs/internals/web-ui.md, and vizor's memory. What takes long only runs with
 GRAFTD_GOALS=1; GRAFTD_LIVE_SECONDS=N makes it as long as that."""
 
 import json

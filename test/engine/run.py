@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The images, the scripts and the commands of docs/operate/docker.md with a real Docker engine.
+"""The images, the scripts and the commands of docs/operations/docker.md with a real Docker engine.
 
 Usage: test/engine/run.py [--graftd PATH] [--compile]
 Starts an engine of its own, as root; where that is impossible it says so loudly and ends with 77.

@@ -22,7 +22,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from machine import REPOSITORY, Failed, Impossible, Machine, Network, make_root, run  # noqa: E402
 
-PAGE = os.path.join(REPOSITORY, "docs", "operate", "cluster.md")
+PAGE = os.path.join(REPOSITORY, "docs", "operations", "deployment.md")
 OUTPUT = os.path.join(REPOSITORY, "build", "package")
 PACKAGE_BYTES_MAX = 10_000_000
 COMMANDS_MAX = 9

@@ -123,7 +123,7 @@ class Checker {
   std::uint64_t events_ = 0;
 };
 
-// A list with an object for each property; docs/internals/checks.md describes it. Empty as long as
+// A list with an object for each property; docs/reference/invariants.md describes it. Empty as long as
 // there was no event to check.
 std::string checks_json(const Checker& checker, std::uint64_t upto);
 // The same as a table for people.

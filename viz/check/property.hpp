@@ -135,7 +135,7 @@ void keep_highest(Map& map, std::size_t most) {
   }
 }
 
-// All properties of the list in docs/internals/checks.md, in its order.
+// All properties of the list in docs/reference/invariants.md, in its order.
 std::vector<Property> all_properties();
 
 // One function a family; each appends its properties.

@@ -27,7 +27,7 @@ struct Comparison {
 
 Comparison compare(const Outline& one, const Outline& other);
 
-// {"names":[...],"rows":[{...}]}; docs/internals/page.md describes it.
+// {"names":[...],"rows":[{...}]}; docs/internals/web-ui.md describes it.
 std::string comparison_json(const Comparison& comparison,
                             const std::string& one,
                             const std::string& other);

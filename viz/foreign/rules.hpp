@@ -16,7 +16,7 @@
 namespace graftd::viz::foreign {
 
 // The rules of Raft that logs for people can show to be broken. All about entries, commits and
-// state needs graftd's own events (docs/internals/checks.md, whose names these are).
+// state needs graftd's own events (docs/reference/invariants.md, whose names these are).
 enum class Rule : std::uint8_t {
   election_safety,
   one_vote,

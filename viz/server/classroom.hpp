@@ -20,7 +20,7 @@ class Classroom : public Source {
  public:
   using Respond = std::function<void(HttpResponse)>;
 
-  // The answer to GET /api/lessons, as JSON: docs/guide/lessons.md.
+  // The answer to GET /api/lessons, as JSON: docs/guides/raft-lessons.md.
   virtual std::string lessons() const = 0;
   // The body of a POST to /api/command. Answers once, at once or when the outcome is known.
   virtual void command(std::string_view body, const Respond& respond) = 0;

@@ -61,7 +61,7 @@ struct Incident {
   std::string id;  // that of its first event: it stays the same while the incident grows
   When from;
   std::optional<When> to;  // nothing: still going on
-  std::string kind;  // leader-stopped, leader-cut-off, member-added, ... (docs/guide/vizor.md)
+  std::string kind;  // leader-stopped, leader-cut-off, member-added, ... (docs/guides/web-ui.md)
   Level level = Level::warn;
   Text head;
   Text cost;

@@ -82,7 +82,7 @@ TEST_CASE("the metrics of a node say what its figures are") {
 }
 
 TEST_CASE("the page on monitoring has all metrics of a node, and no others") {
-  std::ifstream file(test::source_folder() / "docs/operate/monitoring.md");
+  std::ifstream file(test::source_folder() / "docs/operations/monitoring.md");
   const std::string page(std::istreambuf_iterator<char>(file), {});
   const auto shown = all_matches(page, R"(\| `((?:graftd_(?!vizor_)|process_)[a-z_]+)`)");
   const auto told = all_matches(metrics_of_leader(), "# TYPE ([a-z_]+) ");

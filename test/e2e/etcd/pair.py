@@ -129,7 +129,7 @@ class Requests:
 
     def operation(self, deep):
         # No transaction of graftd puts and deletes the same key. etcd overlooks it where a range has
-        # no end, or where one of them is in an inner transaction (docs/guide/etcd.md).
+        # no end, or where one of them is in an inner transaction (docs/guides/etcd-compatibility.md).
         kinds = ["range", "put", "put"] + ["txn"] * (deep < 2) + ["delete_range"] * (deep == 0)
         kind = self.random.choice(kinds)
         body = {"range": self.range, "put": self.put, "delete_range": lambda: self.delete(False),

@@ -1,4 +1,4 @@
-// The page's goals (docs/internals/page.md) against the real vizor with a recorded run of a million
+// The page's goals (docs/internals/web-ui.md) against the real vizor with a recorded run of a million
 // events. Each prints its figure. Other work on the machine only adds to a time, so the quickest of a few
 // tries is judged, and processor time where frames would be; the rest is printed.
 

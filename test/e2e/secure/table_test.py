@@ -1,6 +1,6 @@
 """Every route and method of a node, asked with every kind of credentials.
 
-The rows come from the program's own tables; what each needs, from docs/operate/security.md.
+The rows come from the program's own tables; what each needs, from docs/operations/security.md.
 """
 
 import base64
@@ -73,7 +73,7 @@ def as_json(value):
 
 
 def documented_need(name):
-    page = (ROOT / "docs/operate/security.md").read_text().split("| needs |")[1].split("\n\n")[0]
+    page = (ROOT / "docs/operations/security.md").read_text().split("| needs |")[1].split("\n\n")[0]
     return next(row.split()[1] for row in page.splitlines()
                 if any(fnmatch.fnmatch(name, one) for one in re.findall("`(.*?)`", row)))
 
