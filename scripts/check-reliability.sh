@@ -45,7 +45,7 @@ for my $path (glob("$root/test/mutants/*.mutants")) {
 for my $path (glob("$root/test/*/*_test.cpp $root/test/*/*/*_test.cpp")) {
   my ($file) = $path =~ m{/test/([^/]+/.+)$};
   my $text = text_of($path);
-  note($1, $file) while $text =~ /TEST_CASE\(\s*"((?:$id(?:, )?)+):/g;
+  note($1, $file) while $text =~ /TEST_CASE(?:\(|_FIXTURE\(\s*\w+,)\s*"((?:$id(?:, )?)+):/g;
 }
 for my $path (glob("$root/test/e2e/*_test.py")) {
   my ($file) = $path =~ m{([^/]+)$};
@@ -72,11 +72,11 @@ sub played {
 
 my $checks = "docs/reference/invariants.md";
 my @numbers = (
-  [$doc, "`test/scenarios`): N of them", scalar(@stories)],
-  [$doc, "`test/mutants`): N of them", scalar(@planted)],
-  [$doc, "N of them vizor's checker has to find", scalar(@seen_by_vizor)],
-  [$doc, "N seeds on the model of a disk", played("seeds")],
-  [$doc, "N on the real store", played("seeds_storage")],
+  [$doc, "N scenarios in `test/scenarios`", scalar(@stories)],
+  [$doc, "N mutants in `test/mutants`", scalar(@planted)],
+  [$doc, "must detect N of the mutants", scalar(@seen_by_vizor)],
+  [$doc, "N seeds on the disk model", played("seeds")],
+  [$doc, "N seeds on real storage", played("seeds_storage")],
   [$checks, "Of the bugs in `test/mutants`, N break a property", scalar(@seen_by_vizor)],
   [$checks, "The suite `sim-full` plays N of them", played("seeds_stream")]);
 

@@ -36,6 +36,10 @@ from loads import SteadyWrites, bench, fill, no_errors, wrk
 REPORT = os.path.join(REPOSITORY, "docs", "reference", "performance.md")
 
 
+def connection_count(number):
+    return "1 connection" if number == 1 else f"{number} connections"
+
+
 class Table:
     """Rows in the order in which they came: name, graftd, etcd, ratio."""
 
@@ -50,7 +54,7 @@ class Table:
         print(f"  {name:58} {text(ours):>14} {text(theirs):>14} {ratio:>7}", flush=True)
 
     def markdown(self):
-        lines = ["| work | graftd | etcd 3.4 | ratio |", "|---|---:|---:|---:|"]
+        lines = ["| Measurement | graftd | etcd 3.4 | graftd / etcd |", "|---|---:|---:|---:|"]
         return "\n".join(lines + [f"| {' | '.join(row)} |" for row in self.rows]) + "\n"
 
 
@@ -96,28 +100,28 @@ class Comparison:
                 os.write(file.fileno(), b"x" * 4096)
                 os.fdatasync(file.fileno())
                 syncs += 1
-        self.table.add("the machine: fdatasync of 4 KiB, per second", syncs / 2)
+        self.table.add("baseline: fdatasync of 4 KiB, per second", syncs / 2)
         with clusters.Graftd(PROGRAM) as graftd:
             rate = wrk(f"http://{graftd.endpoint(graftd.leader())}/livez", "-c64", "-d4")
-        self.table.add("the machine: GET /livez by wrk, 64 connections, per second", rate)
+        self.table.add("baseline: GET /livez with wrk, 64 connections, per second", rate)
 
     def rates(self):
         for connections in (1, 16, 64, 256):
-            self.rate_rows(f"put, {connections} connections",
+            self.rate_rows(f"put, {connection_count(connections)}",
                            self.load("writes", connections=connections))
         self.rate_rows("put through a follower, 64 connections",
                        self.load("writes", follower=True, connections=64))
         for connections in (1, 64, 256):
-            self.rate_rows(f"linearizable get, {connections} connections",
+            self.rate_rows(f"linearizable get, {connection_count(connections)}",
                            self.load("reads", connections=connections, reads=100))
         self.rate_rows("linearizable get through a follower, 64 connections",
                        self.load("reads", follower=True, connections=64, reads=100))
 
     def values(self):
         for size, name in ((1 << 10, "1 KiB"), (16 << 10, "16 KiB")):
-            self.rate_rows(f"put of {name}, 64 connections",
+            self.rate_rows(f"put of {name}, 1,000 keys, 64 connections",
                            self.load("writes", connections=64, value_size=size, keys=1000))
-        self.rate_rows("reads among 10 % writes, 64 connections",
+        self.rate_rows("get with 10% puts mixed in, 64 connections",
                        self.load("reads", connections=64, reads=90))
 
     def ranges(self):
@@ -150,7 +154,7 @@ class Comparison:
         rounds, self.options.rounds = self.options.rounds, max(10, self.options.rounds)
         for how, name in ((signal.SIGKILL, "kill -9"), (signal.SIGTERM, "SIGTERM")):
             (ours,), (theirs,) = self.both(self.gap(how))
-            self.table.add(f"no writes after {name} of the leader (median of "
+            self.table.add(f"write outage after {name} of the leader (median of "
                            f"{self.options.rounds})", ours, theirs, " ms")
         self.options.rounds = rounds
 
@@ -165,10 +169,11 @@ class Comparison:
                 figures.append((cluster.resident_mb(), cluster.disk_bytes() / (keys * size),
                                 (cluster.cpu_s() - before) / writes * 1e6))
         ours, theirs = figures
-        self.table.add("memory of a node after 1,000,000 writes to 100,000 keys", ours[0],
+        self.table.add("node memory after 1,000,000 puts to 100,000 keys", ours[0],
                        theirs[0], " MiB")
-        self.table.add("bytes on its disk per byte of values then", ours[1], theirs[1], "", 1)
-        self.table.add("CPU of all three nodes for a write", ours[2], theirs[2], " us")
+        self.table.add("disk bytes per byte of live values after those puts", ours[1],
+                       theirs[1], "", 1)
+        self.table.add("CPU time per put, sum of three nodes", ours[2], theirs[2], " us")
 
     def idle(self):
         figures = []
@@ -180,7 +185,7 @@ class Comparison:
                 figures.append((cluster.resident_mb(), (cluster.cpu_s() - before) / 3 / 20 * 100))
         ours, theirs = figures
         self.table.add("memory of an idle node", ours[0], theirs[0], " MiB", 1)
-        self.table.add("an idle node's part of a core", ours[1], theirs[1], " %", 2)
+        self.table.add("CPU use of an idle node (100% is one core)", ours[1], theirs[1], " %", 2)
 
     def keys(self):
         few, many = 10_000, 1_000_000
@@ -195,13 +200,13 @@ class Comparison:
                                     f"{self.options.seconds}s", "-keys", keys))
                     ["writes"]["per_second"] for _ in range(self.options.rounds)))
             self.table.add("put with 10,000 keys, 64 connections, per second", rates[0])
-            self.table.add("put with 1,000,000 keys, in relation to that", rates[1] / rates[0],
+            self.table.add("put throughput, 1,000,000 keys relative to 10,000", rates[1] / rates[0],
                            digits=2)
             node = cluster.followers()[0]
             cluster.kill(node, signal.SIGTERM)
             begin = time.monotonic()
             cluster.start(node)
-            self.table.add("restart of a node with 1,000,000 keys until it is ready",
+            self.table.add("restart until ready, 1,000,000 keys",
                            time.monotonic() - begin, unit=" s", digits=2)
             self.join_row(cluster, many)
 
@@ -213,9 +218,9 @@ class Comparison:
             node = cluster.add()
             wait_until("a voter", lambda: cluster.is_voter(node), 60, 0.02)
             took = time.monotonic() - begin
-        self.table.add("a new node is a voter, 1,000,000 keys and 500 writes/s", took,
+        self.table.add("join until voter, 1,000,000 keys, 500 puts/s", took,
                        unit=" s", digits=2)
-        self.table.add("p99 of those writes", writes.p99_ms(), unit=" ms", digits=2)
+        self.table.add("put p99 during that join", writes.p99_ms(), unit=" ms", digits=2)
 
     def snapshots(self):
         """The same writes beside snapshots and without any."""
@@ -223,7 +228,7 @@ class Comparison:
         p99 = {}
         never = ("-snapshot-interval", "1h", "-snapshot-bytes-max", 1 << 30)
         often = ("-snapshot-interval", "4s", "-snapshot-threshold", 1000)
-        for kind, flags in (("each 4 s a", often), ("no", never)):
+        for kind, flags in (("snapshot every 4 s", often), ("no snapshots", never)):
             with clusters.Graftd(PROGRAM, *map(str, flags)) as cluster:
                 fill(cluster, keys, "-connections", 256)
                 if flags is often:
@@ -231,10 +236,10 @@ class Comparison:
                 with SteadyWrites(cluster, keys, 20) as writes:
                     pass
             p99[kind] = writes.p99_ms()
-            self.table.add(f"p99 of 500 writes/s to 1,000,000 keys, {kind} snapshot",
+            self.table.add(f"put p99, 500 puts/s, 1,000,000 keys, {kind}",
                            p99[kind], unit=" ms", digits=2)
-        self.table.add("the first in relation to the second", p99["each 4 s a"] / p99["no"],
-                       digits=2)
+        self.table.add("put p99 with snapshots relative to without",
+                       p99["snapshot every 4 s"] / p99["no snapshots"], digits=2)
 
     def trace(self):
         """The same work with events off, at the default level, and all of them with a vizor."""
@@ -249,7 +254,7 @@ class Comparison:
         for kind in ("core", "full"):
             # Round by round: the machine's speed swings more than the levels differ.
             ratios = [rate / off for rate, off in zip(rates[kind], rates["off"])]
-            self.table.add(f"put with trace {kind}, in relation to off",
+            self.table.add(f"put with trace {kind}, throughput relative to off",
                            statistics.median(ratios), digits=3)
 
     def watches(self):
@@ -319,7 +324,7 @@ def main():
         getattr(comparison, part)()
     if options.write:
         write_report(f"{versions()}. Medians of {options.rounds} rounds of {options.seconds} s; "
-                     "100-byte values and 10,000 keys where nothing else is said.\n\n"
+                     "100-byte values and 10,000 keys unless stated otherwise.\n\n"
                      + comparison.table.markdown())
     return 0
 

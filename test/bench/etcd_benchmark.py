@@ -1,4 +1,4 @@
-"""Both by gRPC, loaded by etcd's own tool `benchmark`; docs/reference/performance.md builds it."""
+"""Compares graftd and etcd over gRPC with etcd's `benchmark` tool, which ETCD_BENCHMARK names."""
 
 import os
 import re

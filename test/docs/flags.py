@@ -1,4 +1,4 @@
-"""The documents and `graftd ... --help` know the same flags."""
+"""The documents and `graftd ... --help` know the same flags, and the same defaults of limits."""
 
 import json
 import os
@@ -13,6 +13,8 @@ from pages import Finding
 HOMES = {"node": "docs/reference/configuration.md", "client": "docs/guides/command-line-client.md",
          "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md"}
 RULES = "docs/reference/invariants.md"
+LIMITS = "docs/reference/limits.md"
+UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
 # What the arguments of these images are given to.
 IMAGES = {"raft-demo": ["node"], "raft-client": ["client"]}
 FLAG = re.compile(r"--?([a-zA-Z][\w-]*)")
@@ -189,12 +191,54 @@ def check_rules(page, program):
                           "this page does not say what that is")
 
 
+def defaults_of(command):
+    """Returns {flag: default as written} for the flags whose help says "(default VALUE...)"."""
+    defaults = {}
+    for entry in re.split(r"\n(?= {1,8}-[a-zA-Z])|\n\n", command.text):
+        flag, default = FLAG.match(entry.lstrip()), re.search(r"\(default\s+([^,;)]+)", entry)
+        if flag and default:
+            defaults[flag[1]] = " ".join(default[1].split())
+    return defaults
+
+
+def quantity(text):
+    """Returns a count or size ("1,024", "1 KiB") as an int, and other text ("1.5s") unchanged."""
+    match = re.fullmatch(r"(\d[\d,]*) ?([KMG]iB)?", text)
+    return int(match[1].replace(",", "")) * UNITS.get(match[2], 1) if match else text
+
+
+def check_limits(root, page, commands):
+    """The table of limits has the defaults of --help, and a row for each numeric limit of a node.
+
+    A row is `| limit | default | flag | effect |`. It is checked if its third cell begins with
+    `-flag` (a flag of `graftd node`) or with `graftd SUBCOMMAND -flag`.
+    """
+    with open(os.path.join(root, page.path), encoding="utf-8") as file:
+        lines = file.read().splitlines()
+    listed = set()
+    for number, line in enumerate(lines, 1):
+        row = re.match(r"\|[^|]*\| *([^|]*?) *\| *`(?:graftd ([a-z ]+) )?--?([\w-]+)`", line)
+        if not row:
+            continue
+        documented, path, flag = row[1], tuple((row[2] or "node").split()), row[3]
+        listed.add((path, flag))
+        actual = defaults_of(commands[path]).get(flag) if path in commands else None
+        if actual is None or quantity(actual) != quantity(documented):
+            yield Finding(f"{page.path}:{number}: the default of -{flag} is {documented} here, but "
+                          f"{actual or 'missing'} in `graftd {' '.join(path)} --help`")
+    for flag, default in defaults_of(commands[("node",)]).items():
+        if isinstance(quantity(default), int) and (("node",), flag) not in listed:
+            yield Finding(f"{page.path}:1: the table has no row for -{flag} (default {default})")
+
+
 def findings(root, pages, program):
     commands = all_commands(program)
     if ("node",) not in commands:
         return [Finding(f"{program}:1: this program tells of no subcommand \"node\"")]
     rules = [page for page in pages if page.path == RULES and ("vizor", "check") in commands]
     return [*(finding for page in rules for finding in check_rules(page, program)),
+            *(finding for page in pages if page.path == LIMITS
+              for finding in check_limits(root, page, commands)),
             *(finding for page in pages for finding in check_exist(page, commands)),
             *(finding for page in pages for finding in check_scripts(root, page)),
             *check_documented(pages, commands)]

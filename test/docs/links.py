@@ -10,7 +10,7 @@ PICTURE_BYTES_MAX = 200_000
 NAMED_PAGE = re.compile(r"(?<!\]\()(?<![\w/.-])(docs/[\w/.-]+\.(?:md|png))\b")
 PICTURES = (".png", ".jpg", ".svg", ".webp", ".gif")
 TEXTS = (".cpp", ".hpp", ".py", ".sh", ".js", ".mjs", ".txt", ".md", ".yaml", ".service")
-RUN_ORDERS = {"cluster", "server", "once", "card", "exit"}
+RUN_ORDERS = {"cluster", "server", "once", "card", "needs", "exit"}
 
 
 def check_links(root, pages):

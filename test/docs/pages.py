@@ -5,6 +5,7 @@ A mark is an HTML comment in the line above a block, which nobody sees who reads
   <!-- run: server HOST:PORT/PATH --> does not end; goes on once that address answers with 2xx
   <!-- run: once HOST:PORT/PATH -->   the same, and is ended by Ctrl-C before the next one
   <!-- run: card -->                  needs a network card eth0 of its own
+  <!-- run: needs PROGRAM -->         is skipped if PROGRAM is not installed
   <!-- run: exit N -->                ends with N; several are put together with commas
   <!-- excerpt: WHY -->               is not run, because...
   <!-- prints -->                     above a block of text: what the block before prints; a line

@@ -12,7 +12,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 PROGRAM = """#!/usr/bin/env bash
 case "$*" in
   --help) printf '  node   a member\\n' ;;
-  'node --help') printf 'Usage: graftd node\\n\\n  -id ...    name of it\\n  -quiet     say less\\n' ;;
+  'node --help') printf 'Usage: graftd node\\n\\n  -id ...    name of it\\n  -quiet     say less\\n'
+    printf '  -bytes-max N\\n             largest value (default\\n             2048, 2 KiB)\\n' ;;
   *) echo "$@" ;;
 esac
 """
@@ -37,7 +38,14 @@ SETTINGS = """# Settings
 
 ## All of them
 
-`-id` names it, `-quiet` makes it quiet.
+`-id` names it, `-quiet` makes it quiet, and `-bytes-max` is a [limit](limits.md).
+"""
+LIMITS = """# Limits
+
+| Limit | Default | Flag | When it is reached |
+|---|---|---|---|
+| Value size | 2 KiB | `-bytes-max`, up to 1 MiB | The write is rejected. |
+| Connections | 16 | fixed | New ones are closed. |
 """
 
 
@@ -47,6 +55,7 @@ class Documents(unittest.TestCase):
         self.addCleanup(self.folder.cleanup)
         self.write("README.md", README)
         self.write("docs/reference/configuration.md", SETTINGS)
+        self.write("docs/reference/limits.md", LIMITS)
         self.write("graftd", PROGRAM)
         os.chmod(os.path.join(self.folder.name, "graftd"), 0o755)
 
@@ -133,6 +142,15 @@ class Documents(unittest.TestCase):
         self.write("docs/reference/configuration.md", SETTINGS.replace("`-quiet`", "something"))
         self.expect("`graftd node` has -quiet, and this page does not tell of it; its help says: "
                     "say less", "flags")
+
+    def test_a_limit_whose_default_differs_from_the_help(self):
+        self.write("docs/reference/limits.md", LIMITS.replace("2 KiB", "2,000"))
+        self.expect("docs/reference/limits.md:5: the default of -bytes-max is 2,000 here, but 2048 "
+                    "in `graftd node --help`", "flags")
+
+    def test_a_limit_that_is_missing_from_the_table(self):
+        self.write("docs/reference/limits.md", LIMITS.replace("`-bytes-max`", "fixed"))
+        self.expect("the table has no row for -bytes-max (default 2048)", "flags")
 
     def test_a_block_that_fails(self):
         where = self.block("true\nls /nowhere\ntrue")

@@ -9,6 +9,7 @@ import fcntl
 import json
 import os
 import re
+import shutil
 import signal
 import socket
 import struct
@@ -180,6 +181,9 @@ class Reader:
             if block.language != "shell" or block.marked("excerpt") is not None:
                 continue
             where = f"{page.path}:{block.line}"
+            if (program := block.orders().get("needs")) and not shutil.which(program):
+                print(f"SKIPPED: {where}: {program} is not installed", file=sys.stderr)
+                continue
             if "card" in block.orders() and not self.has_card:
                 self.has_card = add_card()
                 if not self.has_card:

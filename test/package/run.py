@@ -108,7 +108,7 @@ def step_04_three_members_on_one_machine(_):
         # People read before they go on; a member that has just come does not count yet.
         wait_until("three voters", lambda: voters(machine, endpoints) == 3)
         machine.sh(endpoints + blocks("then"))
-        assert machine.sh(endpoints + "graftd client get colour") == "green\n"
+        assert machine.sh(endpoints + "graftd client get color") == "green\n"
         wait_until("three nodes on the page", lambda: nodes_on_page(machine) == 3)
         assert completed(machine, endpoints, "graftd client members remove ") == {
             "node0", "node1", "node2"}
@@ -142,7 +142,7 @@ def replace_and_remove(machine, endpoints):
     before = machine.sh(pid)
     machine.sh("apt install --reinstall ./graftd_*.deb")
     assert machine.sh(pid) not in (before, "0\n")
-    assert machine.sh(endpoints + "graftd client get colour") == "green\n"
+    assert machine.sh(endpoints + "graftd client get color") == "green\n"
     machine.sh("apt remove -y graftd")
     assert "graftd" not in machine.sh("ps -e -o comm= 2>/dev/null || cat /proc/[0-9]*/comm")
     machine.sh("test -s /var/lib/graftd/node1/raft.db && test -s /etc/graftd/node1.conf")
@@ -173,8 +173,8 @@ def step_05_three_machines(_):
                 machine.sh(blocks("on each machine in turn"))
             wait_until("three nodes on the page", lambda: nodes_on_page(machines[0]) == 3)
             machines.pop(0).__exit__()
-            machines[0].sh("export GRAFTD_ENDPOINTS=kv1,kv2,kv3\ngraftd client put colour green")
-            assert machines[1].sh("graftd client get colour") == "green\n"
+            machines[0].sh("export GRAFTD_ENDPOINTS=kv1,kv2,kv3\ngraftd client put color green")
+            assert machines[1].sh("graftd client get color") == "green\n"
         finally:
             for machine in machines:
                 machine.__exit__()

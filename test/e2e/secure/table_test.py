@@ -73,7 +73,7 @@ def as_json(value):
 
 
 def documented_need(name):
-    page = (ROOT / "docs/operations/security.md").read_text().split("| needs |")[1].split("\n\n")[0]
+    page = (ROOT / "docs/operations/security.md").read_text().split("| Requires |")[1].split("\n\n")[0]
     return next(row.split()[1] for row in page.splitlines()
                 if any(fnmatch.fnmatch(name, one) for one in re.findall("`(.*?)`", row)))
 
