@@ -125,7 +125,8 @@ Outcome Replica::State::carry_out_in_session(const Entry& entry) {
   const Sessions::Verdict verdict = sessions.take(entry.index, in_session);
   if (const auto* repeated = std::get_if<Sessions::Repeated>(&verdict)) {
     const KeyTransaction* transaction = transaction_in(*command);
-    return transaction == nullptr ? Applied{repeated->index} : repeat(*transaction, *repeated);
+    return transaction == nullptr ? Applied{repeated->index, repeated->first.value().revision}
+                                  : repeat(*transaction, *repeated);
   }
   if (const auto* denied = std::get_if<Sessions::Denied>(&verdict)) {
     return Refused{ErrorCode::conflict, denied->message};
@@ -153,8 +154,11 @@ Outcome Replica::State::repeat(const KeyTransaction& transaction,
 Outcome Replica::State::carry_out_fresh(const Entry& entry, const SessionKey* session) {
   const Revision before = values.revisions().revision;
   StateMachine::Done done = values.apply(entry.index, entry.payload);
-  if (done.decision && session != nullptr) {
-    sessions.remember(*session, summary_of(*done.decision, done.revision, done.revision > before));
+  if (session != nullptr) {
+    sessions.remember(*session,
+                      done.decision
+                          ? summary_of(*done.decision, done.revision, done.revision > before)
+                          : FirstDecision{.revision = done.revision});
   }
   if (done.flaw != Flaw::none) {
     return refusal_of_flaw(done.flaw);
