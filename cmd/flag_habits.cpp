@@ -103,7 +103,7 @@ std::string flag_name(std::string_view argument) {
 
 std::string similar_flag(const std::string& name, const Words& names) {
   constexpr std::array<std::string_view, 6> only_as_typed = {
-      "all", "allow-chaos", "chaos", "drop-dead-after", "force", "force-new-cluster"};
+      "all", "allow-chaos", "chaos", "remove-unreachable-after", "force", "force-new-cluster"};
   const std::string near = nearest(name, names);
   const bool exact = near == name;
   return exact || std::ranges::find(only_as_typed, near) == only_as_typed.end() ? near : "";
@@ -135,7 +135,7 @@ std::optional<StrangeFlag> find_strange_flag(Words arguments) {
     format[0] = "-o";
     format[1] = format[1] == "json" ? "json" : "text";
     return StrangeFlag{.meant = std::move(arguments),
-                       .sentence = "-w looks again and again; the form of an answer is told by -o"};
+                       .sentence = "-w repeats the command; use -o to select the output format"};
   }
   const auto host = std::find(arguments.begin(), end, "-h");
   const bool with_port = end - host > 3 && host[2] == "-p" && is_port(host[3]);
@@ -144,7 +144,7 @@ std::optional<StrangeFlag> find_strange_flag(Words arguments) {
     host[1] += with_port ? ":" + host[3] : "";
     arguments.erase(host + 2, host + (with_port ? 4 : 2));
     return StrangeFlag{.meant = std::move(arguments),
-                       .sentence = "-h asks for help; whom to ask is told by -endpoints"};
+                       .sentence = "-h requests help; use -endpoints to select the nodes"};
   }
   return std::nullopt;
 }

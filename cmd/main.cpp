@@ -48,44 +48,46 @@ Manual chaos_and_sim_manual() {
 }
 
 Manual graftd_manual() {
-  return {
-      .name = "graftd",
-      .operands = "COMMAND ...",
-      .summary = "a Raft key-value store that shows how it works",
-      .examples =
-          "graftd node -id node0 ~/node0\n"
-          "graftd client put user kj\n"
-          "graftd help client put",
-      .commands =
-          {node_manual(),
-           client_manual(),
-           vizor_and_lessons_manual(),
-           chaos_and_sim_manual(),
-           restore_manual(),
-           cert_manual(),
-           {.name = "completion",
-            .operands = "bash|zsh|fish",
-            .summary = "print what makes a shell complete commands and names",
-            .examples = "source <(graftd completion bash)",
-            .commands = {{.name = "bash", .summary = "put it into /etc/bash_completion.d"},
-                         {.name = "zsh", .summary = "call the file _graftd, in a folder of fpath"},
-                         {.name = "fish", .summary = "put it into ~/.config/fish/completions"}}},
-           {.name = "man",
-            .operands = "[PAGE]",
-            .summary = "print a manual page: graftd, node, client, vizor, chaos or cert",
-            .examples = "graftd man node | man -l -"},
-           {.name = "help", .operands = "[COMMAND ...]", .summary = "tell more of a command"},
-           {.name = "version", .summary = "print the version"}},
-      .habits = {{"server", "node"},
-                 {"agent", "node"},
-                 {"start", "node"},
-                 {"run", "node"},
-                 {"ctl", "client"},
-                 {"certs", "cert"},
-                 {"tls", "cert"},
-                 {"cli", "client"},
-                 {"ui", "vizor"},
-                 {"dashboard", "vizor"}}};
+  return {.name = "graftd",
+          .operands = "COMMAND ...",
+          .summary = "a distributed key-value store built on Raft, compatible with etcd's API",
+          .examples =
+              "graftd node -id node0 ~/node0\n"
+              "graftd client put user kj\n"
+              "graftd help client put",
+          .commands =
+              {node_manual(),
+               client_manual(),
+               vizor_and_lessons_manual(),
+               chaos_and_sim_manual(),
+               restore_manual(),
+               cert_manual(),
+               {.name = "completion",
+                .operands = "bash|zsh|fish",
+                .summary = "print a shell completion script",
+                .examples = "source <(graftd completion bash)",
+                .commands = {{.name = "bash",
+                              .summary = "install the script in /etc/bash_completion.d"},
+                             {.name = "zsh",
+                              .summary = "install the script as _graftd in a directory of fpath"},
+                             {.name = "fish",
+                              .summary = "install the script in ~/.config/fish/completions"}}},
+               {.name = "man",
+                .operands = "[PAGE]",
+                .summary = "print a manual page: graftd, node, client, vizor, chaos or cert",
+                .examples = "graftd man node | man -l -"},
+               {.name = "help", .operands = "[COMMAND ...]", .summary = "show help for a command"},
+               {.name = "version", .summary = "print the version"}},
+          .habits = {{"server", "node"},
+                     {"agent", "node"},
+                     {"start", "node"},
+                     {"run", "node"},
+                     {"ctl", "client"},
+                     {"certs", "cert"},
+                     {"tls", "cert"},
+                     {"cli", "client"},
+                     {"ui", "vizor"},
+                     {"dashboard", "vizor"}}};
 }
 
 // What is made of all that the commands say of themselves.
@@ -165,9 +167,11 @@ bool asks_for_version(const std::vector<std::string>& arguments) {
 
 int refuse(const std::vector<std::string>& words) {
   return refuse("graftd",
-                words.empty() ? "say which program: node, client, vizor or chaos"
-                              : "there is no command \"" + words.front() +
-                                    "\"; there are node, client, vizor and chaos",
+                words.empty()
+                    ? "missing command; use one of: node, client, vizor, chaos, restore or cert"
+                    : "unknown command \"" + words.front() +
+                          "\"; the commands are node, client, vizor, chaos, restore, cert, "
+                          "completion, man, help and version",
                 words);
 }
 
@@ -217,7 +221,7 @@ int dispatch(const std::string& program, const std::vector<std::string>& argumen
     return print_help({arguments.begin() + 1, arguments.end()});
   }
   if (first == "version") {
-    std::cerr << "graftd: version takes nothing behind it\nTry: graftd version\n";
+    std::cerr << "graftd: version takes no arguments\nTry: graftd version\n";
     return exit_usage;
   }
   return refuse(arguments);

@@ -91,7 +91,7 @@ std::string fault_of_path(const Manual& program, const std::vector<std::string>&
   }
   std::string names;
   for (const Manual& command : path.back()->commands) {
-    names += (names.empty() ? "; there are " : ", ") + command.name;
+    names += (names.empty() ? "; the commands are " : ", ") + command.name;
   }
   return words_of(path) + " has no command \"" + words[path.size() - 1] + "\"" + names;
 }
@@ -145,7 +145,7 @@ std::string help_text(const Manual& program, const std::vector<std::string>& wor
   }
   text += "\nUsage: " + usage_of(path) + "\n";
   if (!manual.aliases.empty()) {
-    text += "Instead of " + manual.name + " also: " + joined(manual.aliases) + "\n";
+    text += "Aliases: " + joined(manual.aliases) + "\n";
   }
   text += section("Commands", manual.commands) + section("Flags", flags_of(path));
   for (const Note& note : notes_of(path)) {

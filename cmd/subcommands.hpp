@@ -45,7 +45,7 @@ class BadUsage : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-// " (GRAFTD_HEARTBEAT in the environment says so)" when a complaint is about a flag that nobody
+// " (set by GRAFTD_HEARTBEAT in the environment)" when a complaint is about a flag that nobody
 // gave but the environment; else nothing.
 std::string origin_in_environment(const std::string& complaint,
                                   const std::vector<std::string>& arguments);

@@ -41,8 +41,8 @@ case "$subcommand ${1:-}" in
 esac
 if $serves && ! says_whom_it_trusts "$@"; then
   export GRAFTD_INSECURE=true
-  echo "graftd: without -certs this image says -insecure: it trusts everybody in the container's" \
-    "network, and whoever reaches a port that is published" >&2
+  echo "graftd: without -certs this image runs with -insecure: it trusts every" \
+    "client on the container's network, and anyone who can reach a published port" >&2
 fi
 
 case "${1:-}" in

@@ -24,7 +24,7 @@ std::string_view fault_of_name(std::string_view name) {
   // No host name has an underscore, but the names of containers do.
   const bool sound = std::ranges::all_of(
       name, [](char c) { return is_letter_or_digit(c) || c == '.' || c == '-' || c == '_'; });
-  return sound ? "" : "has a character that no host name has";
+  return sound ? "" : "has an invalid character in the host name";
 }
 
 // Digits and, behind a '%', the name of an interface. Whether they are an address, connecting
@@ -66,7 +66,7 @@ Halves halve(std::string_view text) {
     halves.port = text.substr(colon + 1);
   }
   if (brackets && halves.host.size() != host_end + 1) {
-    halves.fault = "has something between the bracket and the port";
+    halves.fault = "has extra characters between the bracket and the port";
   } else if (brackets) {
     halves.host = halves.host.substr(1, host_end - 1);
     halves.fault = fault_of_ipv6(halves.host);

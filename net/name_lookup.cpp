@@ -45,7 +45,8 @@ Found ask(const Resolver& resolver, const std::string& host, const std::string& 
   addrinfo* first = nullptr;
   const int failed = resolver(host.c_str(), port.c_str(), &hints, &first);
   if (failed != 0) {
-    return LookupFailure{std::string("the name is not known (") + ::gai_strerror(failed) + ")"};
+    return LookupFailure{std::string("cannot resolve the host name (") + ::gai_strerror(failed) +
+                         ")"};
   }
   return Addresses(first);
 }
@@ -57,7 +58,7 @@ std::optional<LookupFailure> ask_beside(const std::string& host,
                                         std::function<void(Found)> ended) {
   if (lookups().fetch_add(1) >= lookups_max) {
     lookups().fetch_sub(1);
-    return LookupFailure{"too many names are being looked up already"};
+    return LookupFailure{"too many DNS lookups are in progress"};
   }
   try {
     std::thread([host, port, resolver = std::move(resolver), ended = std::move(ended)] {
@@ -67,7 +68,7 @@ std::optional<LookupFailure> ask_beside(const std::string& host,
     }).detach();
   } catch (const std::system_error& error) {
     lookups().fetch_sub(1);
-    return LookupFailure{std::string("the name cannot be looked up: ") + error.what()};
+    return LookupFailure{std::string("cannot start the DNS lookup: ") + error.what()};
   }
   return std::nullopt;
 }
@@ -97,7 +98,7 @@ Found look_up(const std::string& host, std::uint16_t port, Duration timeout, Res
   }
   std::unique_lock lock(answer->mutex);
   if (!answer->came.wait_for(lock, timeout, [&] { return answer->found.has_value(); })) {
-    return LookupFailure{"the name could not be looked up in time"};
+    return LookupFailure{"DNS lookup timeout"};
   }
   return *std::move(answer->found);
 }

@@ -26,10 +26,10 @@ find_docker base-image || exit 1
 if [ ! -s "$cache/base.tar" ]; then
   work=$(mktemp -d)
   trap '"${as_root[@]}" rm -rf "$work"' EXIT
-  echo 'base-image: debootstrap from the mirror of apt'
+  echo 'base-image: running debootstrap with apt's mirror'
   "${as_root[@]}" scripts/debootstrap.sh "$work/root" >"$work/log" 2>&1 ||
-    { tail -n 5 "$work/log" >&2 && fail 'debootstrap did not work'; }
-  echo 'base-image: packages of the images'
+    { tail -n 5 "$work/log" >&2 && fail 'debootstrap failed'; }
+  echo 'base-image: downloading the packages for the images'
   "${as_root[@]}" cp /etc/resolv.conf "$work/root/etc/resolv.conf"
   # What apt of this machine knows: mirrors, and the key of them.
   "${as_root[@]}" chroot "$work/root" sh -c "apt-get clean && apt-get update -q &&
@@ -47,4 +47,4 @@ if [ ! -s "$cache/base.tar" ]; then
   mv "$cache/base.new" "$cache/base.tar"
 fi
 docker_ import --change 'CMD ["bash"]' "$cache/base.tar" "$name" >/dev/null
-echo "base-image: $name is there; scripts/build.sh --base $name uses it"
+echo "base-image: created $name; use it with scripts/build.sh --base $name"

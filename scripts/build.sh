@@ -19,7 +19,7 @@ while [ $# -gt 0 ]; do
     --binary) binary=${2:?'build: --binary needs a path'} && shift ;;
     --only-ours) others=false ;;
     *)
-      echo "build: there is no option $1; there are --base, --binary and --only-ours" >&2
+      echo "build: unknown option $1; the options are --base, --binary and --only-ours" >&2
       exit 2
       ;;
   esac
@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
 done
 find_docker build || exit 1
 if [ -n "$binary" ]; then
-  [ -x "$binary" ] || { echo "build: there is no program $binary" >&2 && exit 1; }
+  [ -x "$binary" ] || { echo "build: $binary is not an executable file" >&2 && exit 1; }
   cp "$binary" container/offline/graftd.new
   strip container/offline/graftd.new 2>/dev/null || true
   mv container/offline/graftd.new container/offline/graftd
@@ -35,7 +35,7 @@ else
   rm -f container/offline/graftd
 fi
 if ! image_exists "$base" && ! docker_ pull -q "$base"; then
-  echo "build: the base $base cannot be had; scripts/base-image.sh makes one here:" >&2
+  echo "build: base image $base is not available; build one locally:" >&2
   echo '  scripts/base-image.sh && scripts/build.sh --base graftd-base' >&2
   exit 1
 fi
@@ -54,8 +54,8 @@ $others || exit 0
 if build -t logstash-http container/logstash >/dev/null 2>&1; then
   echo 'build: logstash-http'
 else
-  echo 'build: logstash-http could not be built, its base cannot be had; vizor needs neither it' \
-    'nor log-pilot (scripts/run.sh follows the engine itself)' >&2
+  echo 'build: logstash-http not built: its base image is not available; vizor needs neither it' \
+    'nor log-pilot (scripts/run.sh reads logs from Docker directly)' >&2
 fi
 if image_exists "$log_pilot_image" || docker_ pull -q "$log_pilot_image" >/dev/null 2>&1; then
   echo 'build: log-pilot'

@@ -6,11 +6,11 @@ usage() {
   cat <<'TEXT'
 Usage: scripts/demo.sh [options]
   -p, --base-port N   HTTP ports N, N+1, N+2, peer ports 1000 above (default 11000)
-  --vizor-port N      port of the page (default 8090)
+  --vizor-port N      port of the web UI (default 8090)
   --data DIR          keep the data here (default: a temporary directory, removed at the end)
-  --slow-motion       timers of 5 to 10 s, to be followed by eye
+  --slow-motion       use timeouts of 5 to 10 s, slow enough to watch
   --build DIR         use the graftd in this build directory instead of building release
-  --exit              stop when the demonstration is over
+  --exit              exit when the demo finishes
 TEXT
 }
 
@@ -43,13 +43,13 @@ while [ $# -gt 0 ]; do
     --slow-motion) preset=slow-motion ;;
     --exit) stop_at_end=true ;;
     -h | --help) usage && exit 0 ;;
-    *) wrong_usage "there is no option $1" ;;
+    *) wrong_usage "unknown option $1" ;;
   esac
   shift || wrong_usage 'the last option needs a value'
 done
 is_port "$base_port" && is_port $((base_port + 1002)) ||
   wrong_usage "--base-port \"$base_port\" is not a number between 1 and 64533"
-is_port "$vizor_port" || wrong_usage "--vizor-port \"$vizor_port\" is no port"
+is_port "$vizor_port" || wrong_usage "--vizor-port \"$vizor_port\" is not a valid port"
 
 names=(node0 node1 node2)
 http_ports=("$base_port" $((base_port + 1)) $((base_port + 2)))
@@ -88,7 +88,7 @@ check_ports() {
   local port
   for port in "${http_ports[@]}" "${raft_ports[@]}" "$vizor_port"; do
     if port_is_used "$port"; then
-      fail "port $port is in use; stop what listens there, or choose others with" \
+      fail "port $port is in use; stop the program that uses it, or choose other ports with" \
         "--base-port and --vizor-port"
     fi
   done
@@ -150,7 +150,7 @@ run_shown() {
 }
 
 if [ -z "$data" ]; then
-  temporary=$(mktemp -d) || fail 'no temporary directory could be made'
+  temporary=$(mktemp -d) || fail 'cannot create a temporary directory'
   data=$temporary
 else
   mkdir -p "$data" && [ -w "$data" ] || fail "the directory $data cannot be written"
@@ -159,11 +159,11 @@ fi
 check_ports
 [ -n "$build" ] || build_graftd
 graftd=$build/graftd
-[ -x "$graftd" ] || fail "there is no $graftd; build first"
+[ -x "$graftd" ] || fail "$graftd not found; build it first"
 
 started=$(now_ms)
 start vizor vizor serve -addr "127.0.0.1:$vizor_port"
-wait_until 'the page' http_get "$vizor_port" /
+wait_until 'the web UI' http_get "$vizor_port" /
 for i in 0 1 2; do
   join=()
   [ "$i" = 0 ] || join=(-join "127.0.0.1:${http_ports[0]}")
@@ -173,8 +173,8 @@ for i in 0 1 2; do
   [ "$i" != 0 ] || wait_until 'the first leader' client leader
 done
 wait_until 'a leader' client leader
-wait_until 'a leader on the page' leader_on_page
-say "A leader is on the page $(($(now_ms) - started)) ms after the start."
+wait_until 'a leader in the web UI' leader_on_page
+say "The web UI shows a leader $(($(now_ms) - started)) ms after the start."
 wait_until 'three voters' three_voters
 
 run_shown put user kj || fail 'the write failed'
@@ -182,12 +182,12 @@ run_shown put a 1 b 2 || fail 'the write failed'
 run_shown get user || fail 'the read failed'
 run_shown members || fail 'the members could not be listed'
 say
-say "The page: $page"
+say "Web UI: $page"
 $stop_at_end && exit 0
 
-say "The nodes: ${endpoints//,/, }; data and logs in $data"
-say 'They ask for no password, and listen on loopback: open to this machine, and to no other.'
+say "Nodes: ${endpoints//,/, }; data and logs in $data"
+say 'Authentication is disabled. The nodes listen on localhost only.'
 say "Try: $graftd client -endpoints $endpoints put hello world"
-say "     kill -9 ${pids[1]}    (node0; the page shows the election)"
+say "     kill -9 ${pids[1]}    (node0; the web UI shows the election)"
 say 'Ctrl-C stops everything.'
 while :; do sleep 1; done

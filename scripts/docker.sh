@@ -4,7 +4,7 @@ docker_command=()
 find_docker() {
   local who=$1
   if ! command -v docker >/dev/null; then
-    echo "$who: there is no docker; on Debian: apt-get install docker.io" >&2
+    echo "$who: docker is not installed; on Debian: apt-get install docker.io" >&2
     return 1
   fi
   if docker version >/dev/null 2>&1; then
@@ -13,7 +13,7 @@ find_docker() {
     sudo docker version >/dev/null 2>&1; then
     docker_command=(sudo docker)
   else
-    echo "$who: the engine does not answer; is dockerd running, and may you use it?" >&2
+    echo "$who: cannot reach the Docker daemon; is it running, and do you have access?" >&2
     docker version 2>&1 | tail -n 1 >&2
     return 1
   fi

@@ -23,7 +23,7 @@ done
 [ ${#names[@]} -gt 0 ] || names=(http etcd frames rows events)
 for name in "${names[@]}"; do
   [ -f "test/fuzz/corpus/$name.tar.gz" ] ||
-    { echo "fuzz: there is no $name; there are http, etcd, frames, rows and events" >&2 && exit 2; }
+    { echo "fuzz: unknown target $name; the targets are http, etcd, frames, rows and events" >&2 && exit 2; }
 done
 
 cmake --preset fuzz >/dev/null || exit 1
@@ -42,7 +42,7 @@ fuzz_one() {
       "$(sed -n 's/.*cov: \([0-9]*\).*/\1/p' "$log" | tail -n 1) edges, nothing found"
   else
     tail -n 40 "$log"
-    echo "fuzz: $name FAILED; build/fuzz/found holds the input, $log the rest"
+    echo "fuzz: $name FAILED; the input is in build/fuzz/found, the log in $log"
     return 1
   fi
 }

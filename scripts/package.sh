@@ -17,7 +17,7 @@ while [ $# -gt 0 ]; do
   case "$1" in
     --binary) binary=${2:?'package: --binary needs a path'} && shift ;;
     *)
-      echo "package: there is no option $1; there is --binary" >&2
+      echo "package: unknown option $1; the only option is --binary" >&2
       exit 2
       ;;
   esac
@@ -29,7 +29,7 @@ if [ -z "$binary" ]; then
   cmake --build --preset release --target graftd
   binary=build/release/graftd
 fi
-[ -x "$binary" ] || fail "there is no program $binary"
+[ -x "$binary" ] || fail "$binary is not an executable file"
 command -v dh >/dev/null || fail 'debhelper is missing; scripts/install-deps.sh package installs it'
 
 # describe FILE ARGUMENT...: what the program says about itself.
@@ -37,14 +37,14 @@ describe() {
   local file=$1
   shift
   mkdir -p "$(dirname "$file")"
-  "$binary" "$@" >"$file" || fail "$binary cannot tell \"$*\", which the package needs"
+  "$binary" "$@" >"$file" || fail "$binary failed to run \"$*\", whose output the package needs"
 }
 
 # The version is the program's; the changes are told in CHANGELOG.md, once.
 write_changelog() {
   local version=$1 date
   date=$(git log -1 --format=%cD 2>/dev/null || date -R)
-  printf 'graftd (%s-1) stable; urgency=medium\n\n  * Version %s; changelog.gz tells what is new.\n' \
+  printf 'graftd (%s-1) stable; urgency=medium\n\n  * Version %s; see changelog.gz.\n' \
     "$version" "$version"
   printf '\n -- %s  %s\n' "$(sed -n 's/^Maintainer: //p' container/debian/control)" "$date"
 }
@@ -66,6 +66,6 @@ version=$("$binary" --version | awk '{ print $2; exit }')
 write_changelog "$version" >"$tree/debian/changelog"
 
 (cd "$tree" && DEB_RULES_REQUIRES_ROOT=no debian/rules binary) >"$output/log" 2>&1 ||
-  { tail -n 20 "$output/log" >&2 && fail "debhelper did not work; all it said is in $output/log"; }
+  { tail -n 20 "$output/log" >&2 && fail "debhelper failed; the full output is in $output/log"; }
 rm -rf "$tree"
 (cd "$output" && du -h --apparent-size -- *.deb)

@@ -9,5 +9,5 @@ scripts/install-deps.sh e2e ui
 cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
 [ -n "$(fc-list Inter)" ] ||
-  echo 'picture: apt-get install fonts-inter, else the letters are those of this machine' >&2
+  echo 'picture: apt-get install fonts-inter, or the pictures will use other fonts' >&2
 exec python3 test/e2e/picture.py

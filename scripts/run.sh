@@ -20,7 +20,7 @@ while [ $# -gt 0 ]; do
     --logstash) logstash=true ;;
     --port) port=${2:?'run: --port needs a number'} && shift ;;
     *)
-      echo "run: there is no option $1; there are --nodes, --logstash and --port" >&2
+      echo "run: unknown option $1; the options are --nodes, --logstash and --port" >&2
       exit 2
       ;;
   esac
@@ -28,7 +28,7 @@ while [ $# -gt 0 ]; do
 done
 find_docker run || exit 1
 for image in raft-demo raft-client vizor; do
-  image_exists "$image" || { echo "run: there is no image $image; run scripts/build.sh" >&2 && exit 1; }
+  image_exists "$image" || { echo "run: image $image not found; run scripts/build.sh" >&2 && exit 1; }
 done
 
 docker_ network inspect "$network" >/dev/null 2>&1 ||
@@ -54,7 +54,7 @@ start vizor -p "127.0.0.1:$port:8090" "${mount[@]}" vizor -insecure "${follow[@]
 
 if $logstash; then
   for image in logstash-http "$log_pilot_image"; do
-    image_exists "$image" || { echo "run: there is no image $image; run scripts/build.sh" >&2 && exit 1; }
+    image_exists "$image" || { echo "run: image $image not found; run scripts/build.sh" >&2 && exit 1; }
   done
   start logstash --memory 768m logstash-http
   # It asks for version 1.23 of the engine's API, which engines since 25 refuse.
@@ -76,5 +76,5 @@ if $nodes; then
   # All at once; who comes first is asked again and again by those that join.
   for one in "${starting[@]}"; do wait "$one"; done
 fi
-echo "Open (-insecure) to this machine and to every container in the network $network."
-echo "The page: http://localhost:$port"
+echo "No TLS or authentication (-insecure): open to this host and the containers in $network."
+echo "Web UI: http://localhost:$port"

@@ -13,7 +13,7 @@ kinds=("$@")
 [ ${#kinds[@]} -gt 0 ] || kinds=(address thread)
 for kind in "${kinds[@]}"; do
   [ "$kind" = address ] || [ "$kind" = thread ] ||
-    { echo "sanitize: there is no $kind; there are address and thread" >&2 && exit 2; }
+    { echo "sanitize: unknown sanitizer $kind; the choices are address and thread" >&2 && exit 2; }
 done
 
 passed=0

@@ -10,7 +10,7 @@ case "${1:-}" in
   '') ;;
   --volumes) volumes=(-v) ;;
   *)
-    echo "stop: there is no option $1; the only one is --volumes" >&2
+    echo "stop: unknown option $1; the only one is --volumes" >&2
     exit 2
     ;;
 esac
@@ -23,5 +23,5 @@ for name in node0 node1 node2 raft-cli log-pilot logstash vizor; do
 done
 if docker_ network inspect "$network" >/dev/null 2>&1; then
   docker_ network rm "$network" >/dev/null ||
-    echo "stop: the network $network is used by other containers and stays" >&2
+    echo "stop: the network $network is used by other containers and was not removed" >&2
 fi

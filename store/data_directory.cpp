@@ -38,18 +38,18 @@ std::string what_to_do(int error) {
   switch (error) {
     case EACCES:
     case EPERM:
-      return user() + " may not use it; run as its owner, or change its owner and mode";
+      return user() + " does not have permission; run as its owner, or change its owner and mode";
     case EROFS:
-      return "the file system is read-only; mount it writable, or give a directory elsewhere";
+      return "the file system is read-only; mount it writable, or use another directory";
     case ENOSPC:
     case EDQUOT:
-      return "the disk is full; free some space, or give a directory elsewhere";
+      return "the disk is full; free some space, or use another directory";
     case ELOOP:
-      return "it is a symbolic link; give the path it points to";
+      return "it is a symbolic link; use the path it points to";
     case ENOTDIR:
-      return "it is a file, not a directory; give another path";
+      return "it is a file, not a directory; use another path";
     default:
-      return text_of(error) + "; repair this, or give another directory";
+      return text_of(error) + "; fix the problem or use another directory";
   }
 }
 
@@ -111,8 +111,8 @@ void make_directory(const std::string& path, mode_t mode) {
       refuse(path, errno);
     }
   } else if (errno == ENOENT || errno == ENOTDIR) {
-    throw StoreError("cannot make " + path + ": " + parent +
-                     " is not a directory; give another path");
+    throw StoreError("cannot create " + path + ": " + parent +
+                     " is not a directory; use another path");
   } else if (errno != EEXIST) {
     refuse(path, errno);
   }
@@ -169,8 +169,8 @@ void DataDirectory::take_lock() {
       refuse(path_of("lock"), error);
     }
     throw StoreError("cannot use " + path_ + ": process " +
-                     (owner.empty() ? "that just started" : owner.substr(0, owner.find('\n'))) +
-                     " uses it; stop that process, or give this node a directory of its own");
+                     (owner.empty() ? "(PID unknown)" : owner.substr(0, owner.find('\n'))) +
+                     " has locked it; stop that process, or give this node its own data directory");
   }
   const std::string pid = std::to_string(getpid()) + "\n";
   if (ftruncate(lock_.descriptor(), 0) != 0 || !write_all(lock_.descriptor(), pid)) {
@@ -192,15 +192,15 @@ void DataDirectory::keep_to_ourselves() {
   }
   if (is_empty_or_ours()) {
     if (fchmod(directory_.descriptor(), 0700) != 0) {
-      warning_ = "cannot keep others out of " + path_ + " (" + text_of(errno) +
-                 "), so whoever may use that directory may read and harm the data; the files in it "
-                 "are for " +
-                 user() + " alone";
+      warning_ = "cannot restrict the permissions of " + path_ + " (" + text_of(errno) +
+                 "), so anyone with access to that directory may be able to read or damage the "
+                 "data; its files are accessible only to " +
+                 user();
     }
   } else if ((facts.st_mode & 022) != 0) {
-    throw StoreError("cannot use " + path_ +
-                     ": it holds other files and others may write into it; give a directory that "
-                     "is not used for anything else");
+    throw StoreError(
+        "cannot use " + path_ +
+        ": it contains unrelated files and is writable by other users; use a dedicated directory");
   }
 }
 

@@ -27,7 +27,7 @@ class OpenFile {
 };
 
 // What a data directory keeps of a node that has begun anew in it, with a number behind it.
-constexpr std::string_view folder_set_aside = "overruled-";
+constexpr std::string_view folder_set_aside = "diverged-";
 
 // The directory of one node: nobody else reads it (0700 where that can be had, files 0600), no
 // other process uses it while this object lives (the file `lock` names the owner), and no symbolic

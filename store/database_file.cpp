@@ -41,17 +41,18 @@ void read_database(const DataDirectory& directory,
     refuse("is damaged: " + std::string(damage.what()));
   } catch (const OtherFormat& format) {
     throw StoreError(directory.path_of(name) + " " + format.what() +
-                     "; start the graftd that wrote it");
+                     "; use the graftd version that wrote it");
   } catch (const SqliteError& error) {
     if (error.is_busy()) {
-      throw StoreError(directory.path_of(name) +
-                       " is open in another program; close that (sqlite3?) and start again");
+      throw StoreError(
+          directory.path_of(name) +
+          " is open in another program; close that program (sqlite3, for example) and start again");
     }
     if (error.is_damage()) {
       refuse("is damaged: " + std::string(error.what()));
     }
     throw StoreError("cannot read " + directory.path_of(name) + ": " + error.what() +
-                     "; repair this and start again");
+                     "; fix the problem and start again");
   }
 }
 

@@ -120,7 +120,7 @@ void Database::switch_on(int option, const char* name) {
   int now = 0;
   const int code = sqlite3_db_config(handle(), option, 1, &now);
   if (code != SQLITE_OK || now != 1) {
-    throw SqliteError(SQLITE_ERROR, std::string("SQLite does not know ") + name);
+    throw SqliteError(SQLITE_ERROR, std::string("SQLite does not support ") + name);
   }
 }
 
@@ -131,7 +131,7 @@ void Database::set(const char* pragma, const char* value, std::string_view expec
   const std::string now = value_of(name);
   if (now != expected) {
     throw SqliteError(SQLITE_ERROR,
-                      name + " is " + now + " and cannot be made " + std::string(expected));
+                      name + " is " + now + " and cannot be set to " + std::string(expected));
   }
 }
 

@@ -35,18 +35,20 @@ struct Words {
 
 void declare(CLI::App& app, Words& words) {
   app.set_help_flag();
-  app.add_option("--id", words.id, "the node's name, as it will be started with")->type_name("ID");
+  app.add_option("--id", words.id, "name of the node; start it with the same -id")->type_name("ID");
   app.add_option("--raddr",
                  words.raft_address,
-                 "where other nodes will reach it (default: what it says when it starts)")
+                 "peer address of the node (default: the one it advertises when it starts)")
       ->type_name("HOST:PORT");
-  app.add_option("--haddr", words.http_address, "where clients will (default: the same)")
+  app.add_option("--haddr",
+                 words.http_address,
+                 "client address of the node (default: the one it advertises when it starts)")
       ->type_name("HOST:PORT");
   app.add_option("--bump-revision",
                  words.bump_revision,
-                 "advance the revision by N (default: to the time in microseconds)")
+                 "advance the revision by N (default: to the current time in microseconds)")
       ->type_name("N");
-  app.add_flag("--json", words.json, "tell what was made as one JSON object");
+  app.add_flag("--json", words.json, "print the result as one JSON object");
 }
 
 std::string address_of(const char* flag, const std::string& text, std::uint16_t port_default) {
@@ -121,9 +123,9 @@ void begin(DataDirectory& directory) {
   if (directory.holds(restoring_mark)) {
     remove_stores(directory);
   } else if (LogStore::exists(directory)) {
-    throw std::runtime_error(directory.path() +
-                             " holds a node already, and was left as it was; name an empty "
-                             "directory");
+    throw std::runtime_error(
+        directory.path() +
+        " already contains a node's data and was not modified; choose an empty directory");
   } else {
     directory.create_empty(restoring_mark);
   }
@@ -216,8 +218,8 @@ int restore_main(std::vector<std::string> arguments) {
   }
   if (parsed.positionals.size() != 2 || words.id.empty()) {
     throw BadUsage(
-        "restore takes the file of a backup, an empty directory and a name: restore -id "
-        "node0 store.backup ~/node0");
+        "restore requires -id, a backup file and an empty directory: restore -id node0 "
+        "store.backup ~/node0");
   }
   words.raft_address = address_of("-raddr", words.raft_address, 12000);
   words.http_address = address_of("-haddr", words.http_address, 11000);
@@ -234,11 +236,11 @@ Manual restore_manual() {
   return {
       .name = "restore",
       .operands = "-id ID FILE DATA-DIR",
-      .summary = "make a new cluster out of a backup",
+      .summary = "create a new cluster from a backup",
       .text =
-          "Writes the data directory of its first node; others join it as they join any. The old "
-          "cluster and the new one never take each other for the same. FILE may be a snapshot of "
-          "etcd, too, as `etcdctl snapshot save` writes it.",
+          "Writes the data directory of the new cluster's first node; other nodes then join it as "
+          "usual. The new cluster has its own cluster ID, so its members cannot mix with those of "
+          "the old one. FILE can also be an etcd snapshot from `etcdctl snapshot save`.",
       .flags = flag_texts(app),
       .examples =
           "graftd client snapshot save store.backup\n"

@@ -52,11 +52,11 @@ Wish wish_of(const Manual& manual, const Normalised& line) {
   const Words& words = line.positionals;
   const Manual* command = words.empty() ? nullptr : find_command(manual, words[0]);
   if (command == nullptr) {
-    throw BadUsage("say what to do: new, show or renew");
+    throw BadUsage("expected a command: new, show or renew");
   }
   if (words.size() < 2 || words[1].empty() || (command->name == "show" && words.size() > 2) ||
       (command->name == "new" && words[1].find('=') != std::string::npos)) {
-    throw BadUsage(command->name + " takes " + command->operands);
+    throw BadUsage(command->name + " expects " + command->operands);
   }
   Wish wish{.command = command->name,
             .directory = words[1],
@@ -64,7 +64,7 @@ Wish wish_of(const Manual& manual, const Normalised& line) {
   for (std::size_t i = 0; i < line.flags.size(); ++i) {
     const std::string name = line.flags[i].substr(2);
     if (name != "json" && std::ranges::count(command->flags, name, &FlagText::name) == 0) {
-      throw BadUsage("-" + name + " means nothing to " + command->name);
+      throw BadUsage("-" + name + " does not apply to " + command->name);
     }
     wish.flags[name].push_back(name == "json" ? "" : line.flags.at(++i));
   }
@@ -76,7 +76,7 @@ int days_of(const Wish& wish) {
   for (const std::string& text : wish.all("days")) {
     const auto read = std::from_chars(text.data(), text.data() + text.size(), days);
     if (read.ec != std::errc() || *read.ptr != '\0' || days < 1 || days > days_max) {
-      throw BadUsage("-days: \"" + text + "\" is no whole number from 1 to 3650");
+      throw BadUsage("-days: \"" + text + "\" is not a whole number from 1 to 3650");
     }
   }
   return days;
@@ -89,12 +89,12 @@ void check_name(const std::string& name) {
   };
   if (name.empty() || name.size() > name_bytes_max || name.starts_with('.') ||
       !std::ranges::all_of(name, belongs)) {
-    throw BadUsage("\"" + name +
-                   "\" is no name; use up to 64 letters, digits, dots, dashes and underscores");
+    throw BadUsage(
+        "\"" + name +
+        "\" is not a valid name; use up to 64 letters, digits, dots, dashes and underscores");
   }
   if (name == folder_of_anybody || name.ends_with(".crt") || name.ends_with(".key")) {
-    throw BadUsage("the name " + name +
-                   " is kept for something else in that directory; choose another");
+    throw BadUsage("the name " + name + " is reserved; choose another");
   }
 }
 
@@ -108,7 +108,7 @@ Holder server_of(const std::string& word, Holder::Kind kind) {
   for (std::string host; std::getline(hosts, host, ',');) {
     if (!is_certifiable_host(host)) {
       throw BadUsage(word + ": \"" + host +
-                     "\" is no name or address; write them without ports and brackets: "
+                     "\" is not a valid host name or IP address; omit ports and brackets: "
                      "node0=10.0.0.1,node0.example");
     }
     if (std::ranges::count(holder.hosts, host) == 0) {
@@ -133,11 +133,12 @@ std::vector<Holder> holders_of(const Wish& wish) {
   std::set<std::string> names;
   for (const Holder& holder : holders) {
     if (!names.insert(holder.name).second) {
-      throw BadUsage(holder.name + " is named twice");
+      throw BadUsage(holder.name + " is listed twice");
     }
   }
   if (holders.empty()) {
-    throw BadUsage("say for whom: cert new " + wish.directory + " node0=10.0.0.1 -client admin");
+    throw BadUsage("list at least one node, server or client: cert new " + wish.directory +
+                   " node0=10.0.0.1 -client admin");
   }
   return holders;
 }
@@ -146,10 +147,10 @@ std::vector<Holder> holders_of(const Wish& wish) {
 std::string change_authority(const Wish& wish, const CertificateFolders& folders) {
   const std::string step = wish.all("authority").front();
   const std::string copy =
-      "Copy all folders to where they are used. When every node has said that it took them";
+      "Copy all directories to their machines. Once every node has logged that it reloaded them";
   const std::string again = ":\n  graftd cert renew " + wish.directory + " -authority ";
   if (!wish.operands.empty()) {
-    throw BadUsage("-authority is for all of them at once; leave out " + wish.operands.front());
+    throw BadUsage("-authority applies to all certificates; remove " + wish.operands.front());
   }
   if (step == "trust") {
     folders.trust_next_authority();
@@ -160,10 +161,10 @@ std::string change_authority(const Wish& wish, const CertificateFolders& folders
     return copy + again + "retire\n";
   }
   if (step != "retire") {
-    throw BadUsage("-authority: \"" + step + "\" is none of trust, switch, retire");
+    throw BadUsage("-authority: \"" + step + "\" is not one of trust, switch, retire");
   }
   folders.retire_other_authorities();
-  return copy + ", no older certificate gets in.\n";
+  return copy + ", certificates from the old CA are rejected.\n";
 }
 
 std::string carry_out(const Wish& wish, const CertificateFolders& folders) {
@@ -174,22 +175,22 @@ std::string carry_out(const Wish& wish, const CertificateFolders& folders) {
     const std::vector<Holder> holders = holders_of(wish);
     const std::filesystem::path top = wish.directory;
     folders.add(holders, days_of(wish));
-    return "Give each its own folder and no other: -certs " +
-           (top / holders.front().name).string() + ". Clients with a token take " +
+    return "Give each node or client only its own directory: -certs " +
+           (top / holders.front().name).string() + ". Clients with a token use " +
            (top / folder_of_anybody).string() + ".\nKeep " + (top / "ca.key").string() +
-           " away from the nodes: who has it can be anybody.\n";
+           " off the nodes: it can be used to impersonate any member or user.\n";
   }
   if (wish.flags.contains("authority")) {
     return change_authority(wish, folders);
   }
   std::ranges::for_each(wish.operands, check_name);
   folders.renew(wish.operands, days_of(wish));
-  return "Copy the folders to where they are used; what runs takes them within a second.\n";
+  return "Copy the directories to their machines; running processes reload them within a second.\n";
 }
 
 void print(const std::vector<CertificateFacts>& all, bool as_json) {
   constexpr std::array kinds = {"authority", "member", "server", "client"};
-  std::vector<Row> rows = {{"NAME", "KIND", "ENDS", "AUTHORITY", "SERVES AT"}};
+  std::vector<Row> rows = {{"NAME", "KIND", "EXPIRES", "ISSUER", "HOSTS"}};
   for (const auto& [holder, issuer, end] : all) {
     const std::string kind = kinds.at(static_cast<std::size_t>(holder.kind));
     std::string hosts;
@@ -201,7 +202,7 @@ void print(const std::vector<CertificateFacts>& all, bool as_json) {
       std::cout << boost::json::serialize(boost::json::object{
                        {"name", holder.name},
                        {"kind", kind},
-                       {"ends", day_of(end)},
+                       {"expires_at", day_of(end)},
                        {"authority", issuer},
                        {"hosts", boost::json::array(holder.hosts.begin(), holder.hosts.end())}})
                 << "\n";
@@ -214,7 +215,7 @@ bool warn_of_ends(const std::vector<CertificateFacts>& all) {
   bool has_warned = false;
   for (const CertificateFacts& one : all) {
     if (const std::string end = near_end(one.end, std::time(nullptr)); !end.empty()) {
-      std::cerr << "graftd cert: that of " << one.holder.name << " " << end << "\n";
+      std::cerr << "graftd cert: the certificate of " << one.holder.name << " " << end << "\n";
       has_warned = true;
     }
   }
@@ -241,48 +242,51 @@ int cert_main(std::vector<std::string> arguments) {
 }
 
 Manual cert_manual() {
-  const FlagText days{.name = "days", .value = "N", .what = "how long they last (default 365)"};
+  const FlagText days{
+      .name = "days", .value = "N", .what = "validity period in days (default 365)"};
   const std::string example =
       "graftd cert new certs node0=10.0.0.1,node0.example node1=10.0.0.2 -client admin";
   return {
       .name = "cert",
       .operands = "COMMAND DIR ...",
-      .summary = "make and renew the certificates that -certs takes",
-      .flags = {{.name = "json", .what = "tell the certificates as JSON, one object a line"}},
+      .summary = "create and renew TLS certificates for -certs",
+      .flags = {{.name = "json", .what = "print the certificates as JSON, one object per line"}},
       .examples = example + "\ngraftd node -id node0 -certs certs/node0 ~/node0",
       .commands = {
           {.name = "new",
            .operands = "DIR [ID=HOST,...]...",
-           .summary = "make a folder for each node and client",
-           .text = "Makes an authority too, unless DIR has one. HOST is each name and address by "
-                   "which clients call that node; its ID and loopback always count. DIR/anybody is "
-                   "for clients that have a token.",
-           .flags =
-               {{.name = "client", .value = "NAME", .what = "a person or program (repeatable)"},
-                {.name = "server",
-                 .value = "NAME=HOST,...",
-                 .what = "a server that is no member, such as vizor (repeatable)"},
-                days},
+           .summary = "create a certificate directory for each node and client",
+           .text = "Also creates a certificate authority (CA), unless DIR has one. List as HOST "
+                   "every name and IP address that clients use to reach the node; its ID and the "
+                   "loopback addresses are always included. DIR/anybody is for clients that "
+                   "authenticate with a token.",
+           .flags = {{.name = "client",
+                      .value = "NAME",
+                      .what = "create a client certificate for this user (repeatable)"},
+                     {.name = "server",
+                      .value = "NAME=HOST,...",
+                      .what = "create a certificate for a server that is not a member, such as "
+                              "vizor (repeatable)"},
+                     days},
            .changes = true,
            .examples = example},
           {.name = "show",
            .operands = "DIR",
-           .summary = "tell whose they are, and when they end",
-           .text = "DIR may be one of the folders, too. The exit code is 1 when one ends within 30 "
-                   "days.",
+           .summary = "list the certificates and their expiry dates",
+           .text = "DIR can also be the directory of one node or client. The exit code is 1 if a "
+                   "certificate expires within 30 days.",
            .examples = "graftd cert show certs"},
           {.name = "renew",
            .operands = "DIR [NAME]...",
-           .summary = "give new keys and certificates to these, or to all",
-           .text = "The old ones count until they end, or until their authority is retired. A "
-                   "running cluster comes to a new authority in three steps, each of which has to "
+           .summary = "issue new keys and certificates for the given names, or for all",
+           .text = "The old certificates stay valid until they expire or their CA is retired. "
+                   "Rotating the CA of a running cluster takes three steps (-authority); each must "
                    "reach all nodes and clients before the next.",
-           .flags =
-               {{.name = "authority",
-                 .value = "trust|switch|retire",
-                 .what =
-                     "trust a new authority too; switch to certificates of it; retire the old one"},
-                days},
+           .flags = {{.name = "authority",
+                      .value = "trust|switch|retire",
+                      .what = "CA rotation step: trust adds a new CA, switch issues certificates "
+                              "from it, retire removes the old CA"},
+                     days},
            .changes = true,
            .examples = "graftd cert renew certs\ngraftd cert renew certs -authority trust"}}};
 }

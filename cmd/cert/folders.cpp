@@ -20,8 +20,8 @@ constexpr int authority_days = 3650;
 std::string text_of(const fs::path& file) {
   std::optional<std::string> text = read_small_file(file);
   if (!text) {
-    throw std::runtime_error("there is no " + file.string() +
-                             "; name what `graftd cert new` has made");
+    throw std::runtime_error("cannot read " + file.string() +
+                             "; use a directory created by `graftd cert new`");
   }
   return *std::move(text);
 }
@@ -59,8 +59,8 @@ void CertificateFolders::add(const std::vector<Holder>& holders, int days) const
     if (fs::exists(top_ / holder.name / "tls.crt")) {
       throw std::runtime_error(
           (top_ / holder.name).string() +
-          " has a certificate already, and nothing was written; `graftd cert renew` renews it, and "
-          "for other addresses delete that folder first");
+          " already has a certificate, so nothing was written; renew it with `graftd cert renew`, "
+          "or delete that directory first to change its addresses");
     }
   }
   if (!fs::exists(top_ / "ca.crt") && !fs::exists(top_ / "ca.key")) {
@@ -92,8 +92,9 @@ void CertificateFolders::renew(const std::vector<std::string>& wanted, int days)
 void CertificateFolders::trust_next_authority() const {
   const std::string trusted = text_of(top_ / "ca.crt");
   if (fs::exists(top_ / "tls.crt")) {
-    throw std::runtime_error(top_.string() +
-                             " is the folder of one; name the one that has them all");
+    throw std::runtime_error(
+        top_.string() +
+        " is the directory of one node or client; use the top-level certificate directory");
   }
   const std::optional<std::string> begun = read_small_file(top_ / "next.key");
   if (begun && !certificate_of_key(trusted, *begun).empty()) {
@@ -106,7 +107,7 @@ void CertificateFolders::trust_next_authority() const {
 
 void CertificateFolders::switch_authority(int days) const {
   if (!fs::exists(top_ / "next.key")) {
-    throw std::runtime_error("no new authority waits in " + top_.string() +
+    throw std::runtime_error("there is no new CA in " + top_.string() +
                              "; the steps are -authority trust, switch and retire, in this order");
   }
   const Issued next = authority_of("next.key");
@@ -118,7 +119,7 @@ void CertificateFolders::switch_authority(int days) const {
 
 void CertificateFolders::retire_other_authorities() const {
   if (fs::exists(top_ / "next.key")) {
-    throw std::runtime_error("the old authority is still in use; -authority switch comes first");
+    throw std::runtime_error("the old CA is still in use; run -authority switch first");
   }
   spread(authority_of("ca.key").certificate);
 }
@@ -152,7 +153,8 @@ Issued CertificateFolders::authority_of(const char* key_file) const {
   const std::string key = text_of(top_ / key_file);
   const std::string certificate = certificate_of_key(text_of(top_ / "ca.crt"), key);
   if (certificate.empty()) {
-    throw std::runtime_error((top_ / key_file).string() + " is the key of no authority in ca.crt");
+    throw std::runtime_error((top_ / key_file).string() +
+                             " does not match any CA certificate in ca.crt");
   }
   return {.certificate = certificate, .key = key};
 }
@@ -163,8 +165,9 @@ void CertificateFolders::certify(const std::string& folder,
                                  const Issued& authority,
                                  int days) const {
   if (holder.name != folder || holder.kind == Holder::Kind::authority) {
-    throw std::runtime_error((top_ / folder).string() + " holds the certificate of another, " +
-                             holder.name + "; move it away");
+    throw std::runtime_error((top_ / folder).string() +
+                             " contains a certificate for a different name, " + holder.name +
+                             "; move it elsewhere");
   }
   const Issued issued = issue(holder, authority, days);
   replace(top_ / folder / "tls.key", issued.key);

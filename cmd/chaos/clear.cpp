@@ -46,7 +46,7 @@ bool Injector::sweep_unrecorded() {
     steps.push_back(nft_heal());
   }
   for (const Step& step : steps) {
-    say("cleared without a record: " + to_shell(step.command));
+    say("cleared unrecorded fault: " + to_shell(step.command));
   }
   const StepsEnd end = run_all_steps(host_, steps);
   if (!end.done) {
@@ -59,7 +59,7 @@ void Injector::collect_locked() {
   const RecordFolder::Content content = folder_.load();
   for (const std::string& path : content.unreadable) {
     voice_.err << "graftd chaos: " << path
-               << " is no record of a fault; look at it and remove it by hand\n";
+               << " is not a valid fault record; inspect it and remove it manually\n";
   }
   for (const Record& record : content.records) {
     if (record.network_namespace != host_.network_namespace()) {
@@ -86,7 +86,8 @@ std::vector<Record> Injector::chosen(const ClearWish& wish) const {
   for (const std::string& id : wish.ids) {
     if (std::ranges::none_of(records, [&](const Record& one) { return one.fault.id == id; })) {
       throw ChaosError(Exit::not_found,
-                       "there is no fault " + id + " here; `graftd chaos status` lists them");
+                       "there is no fault " + id +
+                           " on this machine; `graftd chaos status` lists the active faults");
     }
   }
   std::erase_if(records, [&](const Record& record) {

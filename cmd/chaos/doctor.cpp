@@ -58,11 +58,11 @@ Check check_kernel(Host& host, const Trial& trial) {
   const Command command{.words = trial.words, .input = trial.input, .scratch_namespace = true};
   const Outcome outcome = host.run(command);
   if (outcome.end == Outcome::End::exited && outcome.status == 0) {
-    return {name, Result::good, "the kernel has it"};
+    return {name, Result::good, "supported by the kernel"};
   }
   if (outcome.end == Outcome::End::no_namespace) {
     if (host.module_loaded(std::string(trial.module))) {
-      return {name, Result::good, "its module is loaded"};
+      return {name, Result::good, "kernel module is loaded"};
     }
     return {name, Result::unknown, explain(command, outcome).sentence};
   }
@@ -79,10 +79,9 @@ struct Ability {
 };
 
 std::vector<Ability> abilities() {
-  return {{"faults on what leaves (delay, loss, ...)", {"privilege", "tc", "netem", "prio"}},
-          {"faults on what leaves, with -all-frames", {"privilege", "tc", "netem"}},
-          {"faults on what arrives (-from)",
-           {"privilege", "tc", "ip", "netem", "clsact", "mirred", "ifb"}},
+  return {{"egress faults (delay, loss, ...)", {"privilege", "tc", "netem", "prio"}},
+          {"egress faults, with -all-frames", {"privilege", "tc", "netem"}},
+          {"ingress faults (-from)", {"privilege", "tc", "ip", "netem", "clsact", "mirred", "ifb"}},
           {"partition, isolate", {"privilege", "nft", "nf_tables"}}};
 }
 
@@ -99,9 +98,9 @@ Check conclude(const Ability& ability, const std::vector<Check>& checks) {
       continue;
     }
     if (check->result == Result::bad) {
-      return {sum.name, Result::bad, "not possible, for want of " + need};
+      return {sum.name, Result::bad, "unavailable, requires " + need};
     }
-    sum = {sum.name, Result::unknown, "perhaps: " + need + " could not be tried"};
+    sum = {sum.name, Result::unknown, "unknown: " + need + " could not be tested"};
   }
   return sum;
 }
@@ -142,7 +141,7 @@ std::vector<Check> examine(Host& host) {
   std::vector<Check> checks = {
       {"privilege",
        privileged ? Result::good : Result::bad,
-       privileged ? "CAP_NET_ADMIN is held" : privilege_sentence()},
+       privileged ? "CAP_NET_ADMIN is available" : privilege_sentence()},
       check_tool(host, "tc", "-V"),
       check_tool(host, "ip", "-V"),
       check_tool(host, "nft", "-v"),

@@ -59,7 +59,7 @@ HttpAsk vizor_ask(const std::string& given, const std::string& line) {
   const std::string path = url.substr(path_begin);
   const auto vizor = read_endpoint(url.substr(0, path_begin), port_default);
   if (!std::holds_alternative<HostPort>(vizor)) {
-    throw BadUsage("-vizor \"" + url + "\" is no address: write it as http://vizor:8090");
+    throw BadUsage("-vizor \"" + url + "\" is not a valid URL; use the form http://vizor:8090");
   }
   return {.method = "POST",
           .to = std::get<HostPort>(vizor),
@@ -74,9 +74,9 @@ void tell_vizor(Host& host, const std::string& url, const std::string& line, std
   }
   const HttpReply reply = host.http(vizor_ask(url, line));
   if (reply.status < 200 || reply.status > 299) {
-    err << "graftd chaos: vizor at " << without_login(url) << " was not told"
-        << (reply.status == 0 ? ": " + reply.body : ", it answers " + std::to_string(reply.status))
-        << "; the page will not show this fault\n";
+    err << "graftd chaos: vizor at " << without_login(url) << " was not notified"
+        << (reply.status == 0 ? ": " + reply.body : ": HTTP status " + std::to_string(reply.status))
+        << "; the web UI will not show this fault\n";
   }
 }
 

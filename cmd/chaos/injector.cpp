@@ -73,8 +73,9 @@ void Injector::check_before(const Fault& fault, bool force) const {
       for (const std::string& device : devices) {
         list += (list.empty() ? "" : ", ") + device;
       }
-      throw ChaosError(Exit::not_found,
-                       "there is no device " + shaping->device + " here; there are: " + list);
+      throw ChaosError(
+          Exit::not_found,
+          "there is no device " + shaping->device + " on this machine; available devices: " + list);
     }
   }
   if (!host_.may_change_network()) {
@@ -86,13 +87,13 @@ void Injector::check_before(const Fault& fault, bool force) const {
   if (shaping->device == "lo") {
     throw ChaosError(
         Exit::conflict,
-        "a fault on lo meets every program of this machine: say -force if you mean it");
+        "a fault on lo affects every program on this machine; pass -force to inject it anyway");
   }
   if (!host_.in_container() && host_.default_route_device() == shaping->device) {
     throw ChaosError(Exit::conflict,
                      shaping->device +
-                         " carries this machine's default route, and perhaps your own "
-                         "session: say -force if you mean it");
+                         " carries this machine's default route and possibly your own session; "
+                         "pass -force to inject the fault anyway");
   }
 }
 
@@ -136,10 +137,10 @@ void Injector::make_room(const Fault& fault) {
     if (record.network_namespace != host_.network_namespace()) {
       throw ChaosError(
           Exit::conflict,
-          "fault " + fault.id + " is in force in another network namespace; choose another -id");
+          "fault " + fault.id + " is active in another network namespace; choose another -id");
     }
     if (!changes_in_place(record.fault, fault) && !undo(record)) {
-      throw ChaosError(Exit::undo_failed, "the earlier fault " + fault.id + " is still in force");
+      throw ChaosError(Exit::undo_failed, "the earlier fault " + fault.id + " is still active");
     }
   }
 }
@@ -188,7 +189,7 @@ void Injector::put_in_force(const ApplyWish& wish) {
         std::ranges::find(before, wish.fault.id, [](const Record& one) { return one.fault.id; });
     if (!end.changed_something && old != before.end()) {
       folder_.write(*old);
-      throw ChaosError(end.why.exit, end.why.sentence + "\nthe earlier fault stays in force");
+      throw ChaosError(end.why.exit, end.why.sentence + "\nthe earlier fault remains active");
     }
     give_up(wish, plan, end);
   }
@@ -202,12 +203,11 @@ void Injector::give_up(const ApplyWish& wish, const Plan& plan, const StepsEnd& 
   const StepsEnd undone = run_all_steps(host_, plan.undo);
   if (!undone.done) {
     throw ChaosError(Exit::undo_failed,
-                     end.why.sentence +
-                         "\nand what was done could not be undone: " + undone.why.sentence +
-                         "\ntry by hand:\n" + to_text(to_lines(plan.undo), "  "));
+                     end.why.sentence + "\nthe rollback also failed: " + undone.why.sentence +
+                         "\nto undo it manually, run:\n" + to_text(to_lines(plan.undo), "  "));
   }
   folder_.remove(wish.fault.id);
-  throw ChaosError(end.why.exit, end.why.sentence + "\nwhat was already done is undone again");
+  throw ChaosError(end.why.exit, end.why.sentence + "\nthe completed steps were rolled back");
 }
 
 Exit Injector::rehearse(const ApplyWish& wish) {
@@ -306,7 +306,7 @@ Exit Injector::hold(const ApplyWish& wish) {
     }
     announce(record, true);
     say("fault " + record.fault.id + ": " + describe(record.fault) + ", for " +
-        tc_time(*wish.lasts) + "; Ctrl-C ends it earlier");
+        tc_time(*wish.lasts) + "; press Ctrl-C to end it early");
     const Wake wake = host_.wait_until(*record.expires_ms);
     const Exit exit = end_of(record);
     return exit == Exit::done && wake == Wake::interrupted ? Exit::interrupted : exit;
@@ -329,7 +329,7 @@ Exit Injector::end_of(const Record& mine) {
   const RecordLock lock = folder_.lock();
   const std::optional<Record> record = still_mine(mine);
   if (!record) {
-    say("fault " + mine.fault.id + " was already cleared or changed by somebody else");
+    say("fault " + mine.fault.id + " was already cleared or changed by another process");
     return Exit::done;
   }
   return undo(*record) ? Exit::done : Exit::undo_failed;
@@ -350,7 +350,7 @@ bool Injector::undo(const Record& record) {
   }
   if (!end.done) {
     voice_.err << "graftd chaos: fault " << record.fault.id
-               << " could not be undone: " << end.why.sentence << "\ntry by hand:\n"
+               << " could not be undone: " << end.why.sentence << "\nto undo it manually, run:\n"
                << to_text(steps.empty() ? record.undo : to_lines(steps), "  ");
     return false;
   }

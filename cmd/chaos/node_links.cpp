@@ -32,7 +32,7 @@ std::string complaint_in(const std::string& body) {
 [[noreturn]] void refuse_switched_off(const NodeTarget& target) {
   throw ChaosError(
       Exit::no_privilege,
-      "node " + name_of(target) + " makes no faults on its links: start the node with -chaos");
+      "node " + name_of(target) + " has fault injection disabled; start the node with -chaos");
 }
 
 HttpReply call(Host& host,
@@ -44,13 +44,13 @@ HttpReply call(Host& host,
       host.http({.method = method, .to = target.address, .target = path, .body = body});
   if (reply.status == 0) {
     throw ChaosError(Exit::not_found,
-                     "no node answers at " + to_string(target.address) + ": " + reply.body +
+                     "cannot reach a node at " + to_string(target.address) + ": " + reply.body +
                          "; -on node: takes the node's HTTP address, by default port 11000");
   }
   if (!reply.of_node) {
     throw ChaosError(Exit::not_found,
-                     "no graftd node is at " + to_string(target.address) +
-                         ", but a proxy or another server, which says HTTP " +
+                     "the server at " + to_string(target.address) +
+                         " is not a graftd node: a proxy or another server responded with HTTP " +
                          std::to_string(reply.status) +
                          "; -on node: takes the node's HTTP address, by default port 11000");
   }
@@ -69,8 +69,8 @@ void expect_done(const NodeTarget& target, const HttpReply& reply) {
   }
   if (reply.status < 200 || reply.status > 299) {
     throw ChaosError(reply.status == 400 ? Exit::usage : Exit::rolled_back,
-                     name_of(target) + " refuses, " + std::to_string(reply.status) + ": " +
-                         complaint_in(reply.body));
+                     name_of(target) + " rejected the request with HTTP " +
+                         std::to_string(reply.status) + ": " + complaint_in(reply.body));
   }
 }
 

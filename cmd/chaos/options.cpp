@@ -49,30 +49,38 @@ std::vector<Verb> fault_verbs() {
   return {
       {"delay",
        "TIME [JITTER [CORRELATION%]]",
-       "hold packets back",
+       "delay packets",
        "graftd chaos delay 200ms 20ms -dev eth0 -to 192.168.0.11 -for 30s",
        with(netem, {"distribution"})},
       {"loss",
        "PERCENT [CORRELATION%]",
-       "lose packets",
+       "drop packets",
        "graftd chaos loss 30% -on node:127.0.0.1:11000 -to node1",
        with(netem, {"state", "gemodel", "ecn"})},
-      {"duplicate", "PERCENT", "send packets twice", "graftd chaos duplicate 1% -dev eth0", netem},
-      {"corrupt", "PERCENT", "flip one bit", "graftd chaos corrupt 0.1% -dev eth0", netem},
+      {"duplicate", "PERCENT", "duplicate packets", "graftd chaos duplicate 1% -dev eth0", netem},
+      {"corrupt",
+       "PERCENT",
+       "corrupt packets by flipping one bit",
+       "graftd chaos corrupt 0.1% -dev eth0",
+       netem},
       {"reorder",
        "PERCENT [CORRELATION%] -delay TIME",
-       "let packets overtake delayed ones",
+       "reorder packets",
        "graftd chaos reorder 25% 50% -delay 10ms -dev eth0",
        with(netem, {"delay", "gap"})},
-      {"rate", "RATE", "slow the device down", "graftd chaos rate 1mbit -dev eth0", netem},
+      {"rate",
+       "RATE",
+       "limit the bandwidth of a device",
+       "graftd chaos rate 1mbit -dev eth0",
+       netem},
       {"partition",
        "[PEER...]",
-       "cut this machine off from peers",
+       "partition this machine from the given peers",
        "graftd chaos partition -from 192.168.0.11 -raft -for 30s",
        cut},
       {"isolate",
        "[PEER...]",
-       "cut this machine off from all peers, on the Raft port",
+       "partition this machine from all peers on the Raft port",
        "graftd chaos isolate -direction in -for 15s",
        cut},
   };
@@ -82,35 +90,31 @@ std::vector<Verb> other_verbs() {
   return {
       {"kill",
        "",
-       "end a node's process at once",
+       "kill a node's process (SIGKILL)",
        "graftd chaos kill -on node:127.0.0.1:11000",
        {"on"}},
       {"pause",
        "",
-       "stop a node's process; it hears and says nothing",
+       "pause a node's process (SIGSTOP)",
        "graftd chaos pause -on node:127.0.0.1:11000 -for 5s",
        {"on", "for"}},
       {"resume",
        "",
-       "let a paused process go on",
+       "resume a paused process (SIGCONT)",
        "graftd chaos resume -on node:127.0.0.1:11000",
        {"on"}},
       {"clear",
        "[ID...]",
-       "end faults, all of ours without an ID",
+       "remove the given faults, or all of them",
        "graftd chaos clear 7f3a",
        {"on", "dev", "all", "dry-run", "json", "records"}},
       {"status",
        "",
-       "list faults and what the kernel counted",
+       "list active faults and their packet counters",
        "graftd chaos status -json",
        {"on", "json", "records"}},
-      {"doctor", "", "say what is possible on this machine", "graftd chaos doctor", {"json"}},
-      {"gc",
-       "",
-       "end faults that expired or lost their owner",
-       "graftd chaos gc",
-       {"json", "records"}},
+      {"doctor", "", "check which faults this machine supports", "graftd chaos doctor", {"json"}},
+      {"gc", "", "remove expired and orphaned faults", "graftd chaos gc", {"json", "records"}},
   };
 }
 
@@ -173,46 +177,48 @@ class Declarer {
 };
 
 void declare_where(Declarer& declare, ChaosOptions& options) {
-  declare.value("dev", options.device, "device; default: that of the route to the peer, else eth0");
-  declare.list("to", options.to, "peer (name, address or network) towards which; repeatable");
-  declare.list("from", options.from, "peer from which; \"any\": from everybody");
-  declare.value("port", options.port, "only this TCP port, whichever side has it");
-  declare.toggle("raft", options.raft, "only the Raft port, 12000");
+  declare.value("dev", options.device, "network device (default: route to the peer, or eth0)");
+  declare.list("to", options.to, "destination name, address or network; repeatable");
+  declare.list("from", options.from, "source peer, or \"any\" for all sources");
+  declare.value("port", options.port, "affect only this TCP port (source or destination)");
+  declare.toggle("raft", options.raft, "affect only the Raft port, 12000");
   declare.value("on", options.on, "local (default) or node:[NAME@]HOST:PORT, a node with -chaos");
-  declare.toggle("all-frames", options.all_frames, "ARP and IPv6 too, whole device");
-  declare.toggle("ipv6", options.ipv6, "IPv6 of everybody too; takes neighbour discovery along");
   declare.toggle(
-      "seed-compatible", options.seed_compatible, "`tc qdisc add dev D root netem ...`, literally");
+      "all-frames", options.all_frames, "affect the whole device, including ARP and IPv6");
+  declare.toggle("ipv6", options.ipv6, "also affect all IPv6, including neighbor discovery");
+  declare.toggle("seed-compatible",
+                 options.seed_compatible,
+                 "run exactly `tc qdisc add dev D root netem ...`");
 }
 
 void declare_what(Declarer& declare, ChaosOptions& options) {
   declare.value("distribution", options.distribution, "normal, pareto, paretonormal or uniform");
   declare.value("state", options.state, "4-state Markov loss: p13[,p31[,p32[,p23[,p14]]]]");
   declare.value("gemodel", options.gemodel, "Gilbert-Elliott loss: p[,r[,1-h[,1-k]]]");
-  declare.toggle("ecn", options.ecn, "mark in place of losing");
-  declare.value("delay", options.delay, "the delay that packets overtake");
-  declare.value("gap", options.gap, "let every Nth packet overtake");
-  declare.value("limit", options.limit, "packets held at most; more are dropped");
-  declare.value("seed", options.seed, "of chance; tc needs iproute2 6.6 for it");
-  declare.value("rpc", options.rpc, "node targets: any, append or vote");
-  declare.value("mode", options.mode, "drop (silence), reject (refused) or reset");
+  declare.toggle("ecn", options.ecn, "mark packets with ECN instead of dropping them");
+  declare.value("delay", options.delay, "delay of the packets that are not reordered");
+  declare.value("gap", options.gap, "reorder every Nth packet");
+  declare.value("limit", options.limit, "queue limit in packets; the excess is dropped");
+  declare.value("seed", options.seed, "random seed (tc requires iproute2 6.6)");
+  declare.value("rpc", options.rpc, "RPCs to affect in a node: any, append or vote");
+  declare.value("mode", options.mode, "drop (silently), reject (connection refused) or reset");
   declare.value("direction", options.direction, "in, out or both, for peers without -to or -from");
   declare.value("backend", options.backend, "nft, iptables or tc");
 }
 
 void declare_how(Declarer& declare, ChaosOptions& options) {
-  declare.value("for", options.lasts, "undo it after this time; wait until then");
-  declare.toggle("detach", options.detach, "with -for: return at once, a watcher undoes it");
-  declare.value("id", options.id, "name; the same again changes the fault in place");
-  declare.toggle("dry-run", options.dry_run, "print the commands and their undo, change nothing");
-  declare.toggle("force", options.force, "replace a foreign qdisc, or use lo or the default route");
-  declare.toggle("json", options.json, "one JSON object a line");
-  declare.toggle("all", options.all, "every fault of ours, as without an ID");
-  declare.value("vizor", options.vizor, "tell vizor at this URL too: http://vizor:8090");
+  declare.value("for", options.lasts, "wait for this duration, then undo the fault");
+  declare.toggle("detach", options.detach, "with -for: return now, undo in the background");
+  declare.value("id", options.id, "fault ID; reuse an ID to change that fault in place");
+  declare.toggle("dry-run", options.dry_run, "print the commands and undo commands; run nothing");
+  declare.toggle("force", options.force, "replace another qdisc; allow lo or the default route");
+  declare.toggle("json", options.json, "print one JSON object per line");
+  declare.toggle("all", options.all, "remove all graftd faults (the default without an ID)");
+  declare.value("vizor", options.vizor, "report the fault to vizor, e.g. http://vizor:8090");
   declare.value("certs", options.credentials.certs, certs_help);
   declare.value("token", options.credentials.token, token_help);
   declare.value("token-file", options.credentials.token_file, token_file_help);
-  declare.value("records", options.records, "folder of the records, default /run/graftd-chaos");
+  declare.value("records", options.records, "fault record directory (default /run/graftd-chaos)");
 }
 
 void declare_flags(CLI::App& app, const Names& names, ChaosOptions& options) {
@@ -234,7 +240,7 @@ void refuse_misfits(const CLI::App& app, const Verb& verb) {
   for (const CLI::Option* option : app.get_options()) {
     for (const std::string& name : option->get_lnames()) {
       if (option->count() > 0 && !verb.flags.contains(name)) {
-        throw BadUsage("-" + name + " means nothing to " + std::string(verb.name) +
+        throw BadUsage("-" + name + " does not apply to " + std::string(verb.name) +
                        "; see: graftd chaos " + std::string(verb.name) + " -help");
       }
     }
@@ -254,12 +260,12 @@ std::variant<ChaosOptions, HelpText> parse_chaos(const std::vector<std::string>&
     if (first.help || arguments.empty()) {
       return HelpText{help_text(chaos_manual())};
     }
-    throw BadUsage("which fault? One of: " + names_of_verbs());
+    throw BadUsage("missing command; expected one of: " + names_of_verbs());
   }
   const Verb* verb = find_verb(first.positionals.front());
   if (verb == nullptr) {
-    throw BadUsage("there is no fault \"" + first.positionals.front() +
-                   "\"; there are: " + names_of_verbs());
+    throw BadUsage("unknown command \"" + first.positionals.front() +
+                   "\"; expected one of: " + names_of_verbs());
   }
   refuse_misfits(every, *verb);
   if (first.help) {
@@ -289,10 +295,11 @@ Manual chaos_manual() {
   Manual manual{
       .name = "chaos",
       .operands = "COMMAND ...",
-      .summary = "make faults, and undo them",
-      .notes = {{"Environment",
-                 "every flag is also read from there: -dev from GRAFTD_CHAOS_DEV. GRAFTD_CERTS, "
-                 "GRAFTD_TOKEN and GRAFTD_TOKEN_FILE count as for the client."}},
+      .summary = "inject and remove faults",
+      .notes =
+          {{"Environment",
+            "Every flag can also be set in the environment, for example -dev as GRAFTD_CHAOS_DEV. "
+            "GRAFTD_CERTS, GRAFTD_TOKEN and GRAFTD_TOKEN_FILE work as for the client."}},
       .examples = "graftd chaos delay 10000ms -dev eth0"};
   for (const chaos::Verb& verb : chaos::verbs()) {
     chaos::ChaosOptions options;

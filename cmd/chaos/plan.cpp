@@ -18,8 +18,8 @@ bool meets(const Reach& a, const Reach& b) {
 
 Refusal occupied(const Fault& by, const std::string& why) {
   return {Exit::conflict,
-          why + " fault " + by.id + " (" + describe(by) + "); change that one with -id " + by.id +
-              " or end it with: graftd chaos clear " + by.id};
+          why + " fault " + by.id + " (" + describe(by) + "); change that fault with -id " + by.id +
+              " or remove it with: graftd chaos clear " + by.id};
 }
 
 std::optional<Refusal> refuse_departures(const Fault& fault,
@@ -33,11 +33,11 @@ std::optional<Refusal> refuse_departures(const Fault& fault,
     const bool ports_differ = fault.port && other.port && *fault.port != *other.port;
     if (whole || theirs.every_frame || theirs.bare ||
         (meets(fault.out, other.out) && !ports_differ)) {
-      return occupied(other, "the same packets already meet");
+      return occupied(other, "the same packets are already affected by");
     }
   }
   if (siblings.size() >= shapings_per_device_max) {
-    return occupied(siblings.front(), "a device carries at most 13 faults, the first being");
+    return occupied(siblings.front(), "a device supports at most 13 faults; the first is");
   }
   const bool own = is_ours(observed.root) || is_kernel_default(observed.root);
   const bool own_bare = std::ranges::any_of(observed.active, [&](const Fault& active) {
@@ -48,13 +48,13 @@ std::optional<Refusal> refuse_departures(const Fault& fault,
     return Refusal{Exit::conflict,
                    "`tc qdisc add` would silently replace the root qdisc of " + shaping.device +
                        ", `" + observed.root.kind + " " + observed.root.handle +
-                       "`: clear it first, or say -force"};
+                       "`: clear it first, or pass -force"};
   }
   if (!own && !own_bare && !policy.force) {
     return Refusal{Exit::conflict,
                    "the root qdisc of " + shaping.device + " is `" + observed.root.kind + " " +
                        observed.root.handle +
-                       "`, which is not ours; -force replaces it and restores nothing"};
+                       "`, which graftd did not create; -force replaces it permanently"};
   }
   return std::nullopt;
 }
@@ -72,15 +72,15 @@ std::optional<Refusal> refuse_arrivals(const Fault& fault,
     if (other.id == fault.id) {
       own_hook = own_hook || same_device;
     } else if (same_device || (!theirs->drop_arrivals && !shaping.drop_arrivals)) {
-      return occupied(other, "arriving packets are already in the hands of");
+      return occupied(other, "incoming packets are already affected by");
     }
   }
   if ((observed.clsact && !own_hook) || observed.ingress) {
     return Refusal{Exit::conflict,
-                   shaping.device + " has somebody else's `" +
+                   shaping.device + " has another program's `" +
                        (observed.ingress ? "ingress" : "clsact") +
-                       "` hook (often Cilium or a traffic meter), and taking ours away later would "
-                       "take theirs too; shape the packets where they leave, on the peer"};
+                       "` hook (often Cilium or a traffic meter), which clearing the fault would "
+                       "also remove; inject an egress fault on the peer instead"};
   }
   return std::nullopt;
 }

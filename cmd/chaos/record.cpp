@@ -25,8 +25,8 @@ namespace {
   const Exit exit = error == EACCES || error == EPERM ? Exit::no_privilege : Exit::unsupported;
   throw ChaosError(exit,
                    "cannot " + what + " " + path.string() + ": " + std::strerror(error) +
-                       "; faults are recorded there before they are made, so that they can always "
-                       "be undone: run as root, or name another folder with -records");
+                       "; faults are recorded there before injection so that they can be undone; "
+                       "run as root, or choose another directory with -records");
 }
 
 // Closes at the end of its scope.

@@ -35,7 +35,8 @@ std::string checked_id(const ChaosOptions& options, Host& host) {
     return host.random_id();
   }
   if (!is_valid_id(options.id)) {
-    throw BadUsage("-id \"" + options.id + "\" is no name: letters, digits, - and _, at most 32");
+    throw BadUsage("-id \"" + options.id +
+                   "\" is invalid; use at most 32 letters, digits, - and _");
   }
   return options.id;
 }
@@ -44,21 +45,21 @@ std::optional<Nanoseconds> checked_time(const ChaosOptions& options) {
   if (options.lasts.empty()) {
     if (options.detach) {
       throw BadUsage(
-          "-detach needs -for TIME: without it the fault stays anyway, until "
-          "`graftd chaos clear`");
+          "-detach requires -for TIME; without -for, the command returns immediately and the fault "
+          "stays until `graftd chaos clear`");
     }
     return std::nullopt;
   }
   const Nanoseconds time = parse_time("-for", options.lasts, "s");
   if (time < std::chrono::milliseconds(1)) {
-    throw BadUsage("-for \"" + options.lasts + "\" is over before it begins");
+    throw BadUsage("-for \"" + options.lasts + "\" must be greater than zero");
   }
   return time;
 }
 
 void check_direction(const std::string& direction) {
   if (direction != "in" && direction != "out" && direction != "both") {
-    throw BadUsage("-direction \"" + direction + "\" is none of in, out, both");
+    throw BadUsage("-direction \"" + direction + "\" must be one of in, out, both");
   }
 }
 
@@ -75,8 +76,7 @@ Reach reach_of(Host& host, const std::vector<std::string>& lists) {
       found = host.resolve(peer);
     }
     if (found.empty()) {
-      throw ChaosError(Exit::not_found,
-                       "the name " + peer + " has no address here; write the address");
+      throw ChaosError(Exit::not_found, "cannot resolve " + peer + "; use an IP address");
     }
     reach.peers.insert(reach.peers.end(), found.begin(), found.end());
   }
@@ -97,11 +97,11 @@ void add_cut_reach(const ChaosOptions& options, Host& host, Fault& fault) {
   }
   if (options.words.empty() && options.verb == "partition") {
     throw BadUsage(
-        "cut off from whom? graftd chaos partition PEER..., or -from PEER (does not "
-        "hear it), or -to PEER (cannot send to it); isolate cuts off from all");
+        "missing peer; use graftd chaos partition PEER..., -from PEER (block incoming traffic) or "
+        "-to PEER (block outgoing traffic); isolate blocks all peers");
   }
   if (named) {
-    throw BadUsage("name the peers either as words or with -to and -from");
+    throw BadUsage("name the peers either as arguments or with -to and -from, not both");
   }
   const Reach peers = options.words.empty() ? Reach{.on = true} : reach_of(host, options.words);
   if (options.direction != "out") {
@@ -114,7 +114,7 @@ void add_cut_reach(const ChaosOptions& options, Host& host, Fault& fault) {
 
 std::optional<std::uint16_t> port_of(const ChaosOptions& options) {
   if (options.raft && options.port && *options.port != raft_port) {
-    throw BadUsage("-raft is port 12000: give it or -port");
+    throw BadUsage("-raft means -port 12000; use only one of them");
   }
   const bool everybody = options.verb == "isolate" && options.words.empty() && options.to.empty() &&
                          options.from.empty();
@@ -152,12 +152,14 @@ void check_whole_device(const ChaosOptions& options) {
   const bool narrowed =
       !options.to.empty() || !options.from.empty() || options.raft || options.port;
   if (options.all_frames && (narrowed || options.ipv6)) {
-    throw BadUsage("-all-frames meets the whole device: leave -to, -from, -port and -ipv6 out");
+    throw BadUsage(
+        "-all-frames affects the whole device and cannot be combined with -to, -from, -port or "
+        "-ipv6");
   }
   if (options.seed_compatible && (narrowed || options.all_frames || options.ipv6)) {
     throw BadUsage(
-        "-seed-compatible is `tc qdisc add dev DEVICE root netem ...` and nothing else: "
-        "leave -to, -from, -port, -ipv6 and -all-frames out");
+        "-seed-compatible runs exactly `tc qdisc add dev DEVICE root netem ...` and cannot be "
+        "combined with -to, -from, -port, -ipv6 or -all-frames");
   }
 }
 
@@ -191,7 +193,7 @@ Refuse mode_of(const std::string& mode) {
       return how;
     }
   }
-  throw BadUsage("-mode \"" + mode + "\" is none of drop, reject, reset");
+  throw BadUsage("-mode \"" + mode + "\" must be one of drop, reject, reset");
 }
 
 Fault cut_fault(const ChaosOptions& options, Host& host) {
@@ -214,7 +216,7 @@ Fault cut_fault(const ChaosOptions& options, Host& host) {
   } else if (options.backend == "tc") {
     throw BadUsage("-backend tc can only drop: -mode " + options.mode + " needs nft or iptables");
   } else {
-    throw BadUsage("-backend \"" + options.backend + "\" is none of nft, iptables, tc");
+    throw BadUsage("-backend \"" + options.backend + "\" must be one of nft, iptables, tc");
   }
   return fault;
 }
@@ -231,15 +233,16 @@ void add_link_effect(const ChaosOptions& options, LinkWish& link) {
     link.mode = "drop";
     if (mode_of(options.mode) != Refuse::drop) {
       throw BadUsage("-mode " + options.mode +
-                     " needs nft, on the machine itself: a node loses messages silently");
+                     " requires nft on the node's machine; an in-process fault can only drop "
+                     "messages silently");
     }
     return;
   }
   constexpr std::array known = {"delay", "loss", "duplicate", "reorder"};
   if (std::ranges::find(known, options.verb) == known.end()) {
     throw BadUsage(options.verb +
-                   " is made by the kernel only: use -dev in place of -on; a node "
-                   "knows delay, loss, duplicate, reorder, partition, isolate");
+                   " is a kernel-only fault; use -dev instead of -on. In-process faults are delay, "
+                   "loss, duplicate, reorder, partition, isolate");
   }
   netem_words(options);  // refuses what is malformed
   if (options.verb == "delay") {
@@ -247,12 +250,12 @@ void add_link_effect(const ChaosOptions& options, LinkWish& link) {
     link.jitter = word(1).empty() ? Nanoseconds{} : parse_time("the jitter", word(1));
   } else if (options.verb == "reorder") {
     link.delay = parse_time("-delay", options.delay);
-    link.reorder = parse_percent("the share", word(0)) / whole;
+    link.reorder = parse_percent("the percentage", word(0)) / whole;
   } else if (word(0).empty()) {
-    throw BadUsage("a node knows random loss only: graftd chaos loss PERCENT");
+    throw BadUsage("in-process faults support only random loss: graftd chaos loss PERCENT");
   } else {
     double& share = options.verb == "loss" ? link.drop : link.duplicate;
-    share = parse_percent("the share", word(0)) / whole;
+    share = parse_percent("the percentage", word(0)) / whole;
   }
 }
 
@@ -263,7 +266,7 @@ void add_link_peer(const ChaosOptions& options, LinkWish& link) {
   const std::vector<std::string> from = split(options.from);
   if (!peers.empty() && !from.empty()) {
     if (peers != from) {
-      throw BadUsage("a fault in a node has one peer: give a command for each");
+      throw BadUsage("an in-process fault takes one peer; run one command per peer");
     }
     link.direction = "both";
   } else if (peers.empty()) {
@@ -273,12 +276,12 @@ void add_link_peer(const ChaosOptions& options, LinkWish& link) {
     peers = split(options.words);
   }
   if (peers.size() > 1) {
-    throw BadUsage("a fault in a node has one peer: give a command for each");
+    throw BadUsage("an in-process fault takes one peer; run one command per peer");
   }
   if (peers.empty() && options.verb == "partition") {
     throw BadUsage(
-        "cut off from whom? graftd chaos partition node1 -on node:HOST:PORT; isolate "
-        "cuts off from all");
+        "missing peer; use graftd chaos partition node1 -on node:HOST:PORT; isolate blocks all "
+        "peers");
   }
   link.peer = peers.empty() || peers.front() == "any" ? "*" : peers.front();
 }
@@ -287,8 +290,8 @@ void refuse_kernel_flags(const ChaosOptions& options) {
   if (!options.device.empty() || options.port || options.raft || options.all_frames ||
       options.seed_compatible || options.ipv6 || options.ecn) {
     throw BadUsage(
-        "a fault in a node meets its Raft messages and knows no device, port or frame: "
-        "leave -dev, -port, -raft, -ecn, -ipv6, -all-frames and -seed-compatible out");
+        "an in-process fault affects Raft messages, not packets, and cannot be combined with -dev, "
+        "-port, -raft, -ecn, -ipv6, -all-frames or -seed-compatible");
   }
 }
 
@@ -301,8 +304,8 @@ std::optional<NodeTarget> node_target(const std::string& on) {
   }
   if (!on.starts_with(prefix)) {
     throw BadUsage("-on \"" + on +
-                   "\": it is local or node:[NAME@]HOST:PORT; in a container, run it there: "
-                   "docker exec NAME graftd chaos ...");
+                   "\" must be local or node:[NAME@]HOST:PORT; for a container, run the command "
+                   "inside it: docker exec NAME graftd chaos ...");
   }
   std::string rest = on.substr(prefix.size());
   NodeTarget target;
@@ -324,8 +327,8 @@ ApplyWish local_wish(const ChaosOptions& options, Host& host) {
                  .vizor = options.vizor};
   if (options.rpc != "any") {
     throw BadUsage(
-        "-rpc is for nodes: the kernel does not know Raft's messages apart; use -on "
-        "node:HOST:PORT");
+        "-rpc applies only to in-process faults, because the kernel cannot distinguish Raft "
+        "messages; use -on node:HOST:PORT");
   }
   if (!wish.vizor.empty()) {
     vizor_ask(wish.vizor, "");

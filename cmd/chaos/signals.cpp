@@ -29,21 +29,21 @@ Process find_node(Host& host, const NodeTarget& target) {
   }
   if (!found.empty()) {
     throw ChaosError(Exit::conflict,
-                     "what listens at " + to_string(target.address) +
-                         " is no graftd node: it is left alone; -on node: takes the node's HTTP "
-                         "address, by default port 11000");
+                     "the process listening at " + to_string(target.address) +
+                         " is not a graftd node and was not signaled; -on node: takes the node's "
+                         "HTTP address, by default port 11000");
   }
   throw ChaosError(Exit::not_found,
                    "no process that you may signal listens at " + to_string(target.address) +
-                       " on this machine; in a container, run it there: docker exec NAME graftd "
-                       "chaos ...");
+                       " on this machine; for a container, run the command inside it: docker exec "
+                       "NAME graftd chaos ...");
 }
 
 void send(Host& host, const Process& process, int number, const NodeTarget& target) {
   if (!host.send_signal(process, number)) {
     throw ChaosError(Exit::no_privilege,
                      "process " + std::to_string(process.pid) + " at " + to_string(target.address) +
-                         " cannot be signalled: it has ended, or it is somebody else's");
+                         " cannot be signaled: it has exited or belongs to another user");
   }
 }
 
@@ -79,10 +79,11 @@ Exit signal_node(Host& host,
                  const std::optional<NodeTarget>& target,
                  const Voice& voice) {
   if (!target) {
-    throw BadUsage("which node? graftd chaos " + options.verb + " -on node:127.0.0.1:11000");
+    throw BadUsage("missing -on; for example: graftd chaos " + options.verb +
+                   " -on node:127.0.0.1:11000");
   }
   if (!options.words.empty()) {
-    throw BadUsage(options.verb + " takes no words: -on says which node");
+    throw BadUsage(options.verb + " takes no arguments; select the node with -on");
   }
   const bool kills = options.verb == "kill";
   const bool pauses = options.verb == "pause";

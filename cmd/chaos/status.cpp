@@ -144,10 +144,10 @@ std::string to_line(const FaultStatus& status, std::int64_t now_ms) {
     return line + ", in another network namespace";
   }
   if (!status.in_force) {
-    return line + ", NOT seen in the kernel (somebody cleared it, or it cannot be read)";
+    return line + ", NOT found in the kernel (removed externally, or unreadable)";
   }
-  return line + ", met " + std::to_string(status.packets) + " packets, dropped " +
-         std::to_string(status.drops) + ", holds " + std::to_string(status.waiting);
+  return line + ", matched " + std::to_string(status.packets) + " packets, dropped " +
+         std::to_string(status.drops) + ", queued " + std::to_string(status.waiting);
 }
 
 }  // namespace
@@ -164,7 +164,7 @@ Exit show_status(Host& host, const RecordFolder& folder, const Voice& voice) {
     voice.err << "graftd chaos: " << kernel.complaint() << "\n";
   }
   for (const std::string& path : folder.load().unreadable) {
-    voice.err << "graftd chaos: " << path << " is no record of a fault\n";
+    voice.err << "graftd chaos: " << path << " is not a valid fault record\n";
   }
   if (voice.json) {
     json::array faults;
@@ -178,7 +178,7 @@ Exit show_status(Host& host, const RecordFolder& folder, const Voice& voice) {
     voice.out << to_line(status, now_ms) << "\n";
   }
   if (found.empty()) {
-    voice.out << "no faults here\n";
+    voice.out << "no active faults\n";
   }
   for (const QdiscReport& report : kernel.qdiscs()) {
     const bool suspicious = report.root && (is_ours(report.qdisc) || report.qdisc.kind == "netem");
@@ -190,7 +190,8 @@ Exit show_status(Host& host, const RecordFolder& folder, const Voice& voice) {
     if (suspicious && !recorded) {
       voice.out << report.device << "  " << report.qdisc.kind << " " << report.qdisc.handle
                 << " without a record"
-                << (is_ours(report.qdisc) ? "; `graftd chaos clear` removes it" : ", not ours")
+                << (is_ours(report.qdisc) ? "; `graftd chaos clear` removes it"
+                                          : ", not created by graftd")
                 << "\n";
     }
   }
@@ -300,7 +301,7 @@ std::vector<QdiscReport> read_qdiscs(Host& host, const std::string& device) {
   const auto reports = parse_qdiscs(outcome.out, device);
   if (!reports) {
     throw ChaosError(Exit::unsupported,
-                     "tc -j does not answer in JSON: it is too old, iproute2 4.16 is needed");
+                     "tc -j did not print JSON; iproute2 4.16 or later is required");
   }
   return *reports;
 }

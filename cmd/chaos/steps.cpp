@@ -162,13 +162,14 @@ Explanation no_classifier(const Failure& failure) {
 
 Explanation no_action(const Failure& failure) {
   const std::string module = failure.has_word("mirred") ? "act_mirred" : "act_gact";
-  return {.exit = Exit::unsupported,
-          .sentence = "faults on arriving packets are impossible here; " + missing_module(module)};
+  return {
+      .exit = Exit::unsupported,
+      .sentence = "ingress faults are not supported on this machine; " + missing_module(module)};
 }
 
 Explanation no_ifb(const Failure&) {
   return {.exit = Exit::unsupported,
-          .sentence = "faults on arriving packets are impossible here; " + missing_module("ifb")};
+          .sentence = "ingress faults are not supported on this machine; " + missing_module("ifb")};
 }
 
 Explanation no_nf_tables(const Failure&) {
@@ -180,43 +181,46 @@ Explanation no_nf_tables(const Failure&) {
 
 Explanation no_device(const Failure& failure) {
   if (failure.deletes()) {
-    return harmless("the device is gone, and the fault went with it");
+    return harmless("the device no longer exists, so the fault is already removed");
   }
   return {.exit = Exit::not_found,
-          .sentence = "there is no device " + failure.word_after("dev") +
-                      " here; if it just vanished, its container ended and the fault went with it"};
+          .sentence =
+              "there is no device " + failure.word_after("dev") +
+              " on this machine; if its container has just exited, the fault was removed with it"};
 }
 
 Explanation exists_already(const Failure& failure) {
   return {.exit = Exit::conflict,
-          .sentence = "there already is one on " + failure.word_after("dev") +
-                      ": `tc add` does not replace; clear it first, or leave -seed-compatible out"};
+          .sentence = "a qdisc already exists on " + failure.word_after("dev") +
+                      ": `tc add` does not replace it; clear it first, or omit -seed-compatible"};
 }
 
 Explanation foreign_root(const Failure& failure) {
   return {.exit = Exit::conflict,
           .sentence = "the root qdisc of " + failure.word_after("dev") +
-                      " is not ours; -force replaces it and restores nothing"};
+                      " was not created by graftd; -force replaces it permanently"};
 }
 
 Explanation nothing_to_clear(const Failure&) { return harmless("nothing to clear"); }
 
 Explanation not_ours(const Failure& failure) {
   if (failure.deletes()) {
-    return harmless("nothing to clear: it is gone or not ours");
+    return harmless("nothing to clear: already removed, or not created by graftd");
   }
   return {.exit = Exit::rolled_back, .sentence = first_line(failure.outcome.err)};
 }
 
 Explanation own_mistake(const Failure& failure) {
   return {.exit = Exit::rolled_back,
-          .sentence = "graftd asked for something impossible, which is a bug in graftd: " +
+          .sentence = "graftd ran an invalid command, which is a bug in graftd: " +
                       to_shell(failure.command) + ": " + first_line(failure.outcome.err)};
 }
 
 Explanation use_replace(const Failure&) {
   return {.exit = Exit::rolled_back,
-          .sentence = "the queue to change is gone: somebody else cleared the device; try again"};
+          .sentence =
+              "the qdisc to change no longer exists because another process cleared the device; "
+              "try again"};
 }
 
 Explanation nothing_or_else(const Failure& failure) {
@@ -225,27 +229,29 @@ Explanation nothing_or_else(const Failure& failure) {
 
 Explanation bad_argument(const Failure& failure) {
   return {.exit = Exit::usage,
-          .sentence = "this tc does not take the value: " + first_line(failure.outcome.err)};
+          .sentence = "tc rejected the value: " + first_line(failure.outcome.err)};
 }
 
 Explanation too_large(const Failure&) {
   return {.exit = Exit::usage,
-          .sentence = "this tc knows no times of 275 s and more: shorten it, or use iproute2 6.9"};
+          .sentence =
+              "this version of tc does not support times of 275 s or more; use a shorter time, or "
+              "use iproute2 6.9"};
 }
 
 Explanation no_seed(const Failure&) {
   return {.exit = Exit::usage,
-          .sentence = "this tc knows no seed: leave -seed out, or use iproute2 6.6"};
+          .sentence = "this version of tc does not support -seed; omit it, or use iproute2 6.6"};
 }
 
 Explanation no_distribution(const Failure&) {
   return {.exit = Exit::usage,
           .sentence =
-              "this tc has no table of that distribution: normal, pareto and paretonormal "
-              "come with iproute2; uniform is what you get without one"};
+              "tc has no table for that distribution; normal, pareto and paretonormal come with "
+              "iproute2, and uniform needs no table"};
 }
 
-Explanation chain_exists(const Failure&) { return harmless("the chain is there already"); }
+Explanation chain_exists(const Failure&) { return harmless("the chain already exists"); }
 
 Explanation no_such_table(const Failure& failure) {
   return failure.deletes() ? harmless("nothing to clear") : own_mistake(failure);
@@ -291,22 +297,23 @@ bool is_iptables(const std::string& tool) { return tool == "iptables" || tool ==
 }  // namespace
 
 std::string privilege_sentence() {
-  return "no right to change this machine's network (CAP_NET_ADMIN): start the container with "
-         "`docker run --cap-add NET_ADMIN`, or run as root, or use an in-process fault, which "
-         "needs no privilege: -on node:HOST:PORT";
+  return "changing this machine's network requires CAP_NET_ADMIN; start the container with `docker "
+         "run --cap-add NET_ADMIN`, or run as root, or use an in-process fault, which needs no "
+         "privilege: -on node:HOST:PORT";
 }
 
 std::string package_sentence(const std::string& tool) {
   if (tool == "nft") {
-    return "there is no nft here: install the package nftables, or use -backend iptables or "
+    return "command not found: nft; install the package nftables, or use -backend iptables or "
            "-backend tc";
   }
   if (is_iptables(tool)) {
-    return "there is no " + tool + " here: install the package iptables, or use -backend nft";
+    return "there is no " + tool +
+           " command on this machine; install the package iptables, or use -backend nft";
   }
   return "there is no " + tool +
-         " here: install iproute2 (Debian, Ubuntu), iproute2-tc (Alpine) or iproute-tc (Fedora, "
-         "RHEL)";
+         " command on this machine; install iproute2 (Debian, Ubuntu), iproute2-tc (Alpine) or "
+         "iproute-tc (Fedora, RHEL)";
 }
 
 Explanation explain(const Command& command, const Outcome& outcome) {
@@ -316,12 +323,12 @@ Explanation explain(const Command& command, const Outcome& outcome) {
       return {.exit = Exit::unsupported, .sentence = package_sentence(failure.tool())};
     case Outcome::End::timed_out:
       return {.exit = Exit::rolled_back,
-              .sentence = to_shell(command) + " did not end in time and was stopped"};
+              .sentence = to_shell(command) + " timed out and was killed"};
     case Outcome::End::no_namespace:
       return {.exit = Exit::no_privilege,
               .sentence =
-                  "no right to make a scratch network namespace, so the kernel cannot be "
-                  "asked beforehand"};
+                  "no permission to create a temporary network namespace, so kernel support cannot "
+                  "be tested in advance"};
     case Outcome::End::exited:
       break;
   }
@@ -335,8 +342,8 @@ Explanation explain(const Command& command, const Outcome& outcome) {
   }
   const std::string said = first_line(outcome.err);
   return {.exit = Exit::rolled_back,
-          .sentence = to_shell(command) + " failed with " + std::to_string(outcome.status) +
-                      (said.empty() ? "" : ": " + said)};
+          .sentence = to_shell(command) + " failed with exit status " +
+                      std::to_string(outcome.status) + (said.empty() ? "" : ": " + said)};
 }
 
 }  // namespace graftd::chaos

@@ -80,7 +80,7 @@ void expect_words(const ChaosOptions& options,
                   std::size_t at_most,
                   const std::string& form) {
   if (options.words.size() < at_least || options.words.size() > at_most) {
-    throw BadUsage("write it as: graftd chaos " + options.verb + " " + form);
+    throw BadUsage("usage: graftd chaos " + options.verb + " " + form);
   }
 }
 
@@ -99,11 +99,12 @@ Words delay_words(const ChaosOptions& options) {
   }
   if (distribution != "normal" && distribution != "pareto" && distribution != "paretonormal") {
     throw BadUsage("-distribution \"" + distribution +
-                   "\" is none of normal, pareto, paretonormal, uniform");
+                   "\" must be one of normal, pareto, paretonormal, uniform");
   }
   if (options.words.size() < 2) {
-    throw BadUsage("-distribution needs a jitter: graftd chaos delay TIME JITTER -distribution " +
-                   distribution);
+    throw BadUsage(
+        "-distribution requires a jitter: graftd chaos delay TIME JITTER -distribution " +
+        distribution);
   }
   words.insert(words.end(), {"distribution", distribution});
   return words;
@@ -127,7 +128,7 @@ Words loss_words(const ChaosOptions& options) {
   Words words;
   const bool model = !options.state.empty() || !options.gemodel.empty();
   if (model && (!options.words.empty() || (!options.state.empty() && !options.gemodel.empty()))) {
-    throw BadUsage("a loss is random (PERCENT), by -state or by -gemodel: one of them");
+    throw BadUsage("loss takes exactly one of PERCENT, -state and -gemodel");
   }
   if (!options.state.empty()) {
     words = model_words("state", options.state, 5);
@@ -149,10 +150,11 @@ Words loss_words(const ChaosOptions& options) {
 Words reorder_words(const ChaosOptions& options) {
   expect_words(options, 1, 2, "PERCENT [CORRELATION%] -delay TIME");
   if (options.delay.empty()) {
-    throw BadUsage("reorder needs -delay TIME: what overtakes must have something to pass");
+    throw BadUsage(
+        "reorder requires -delay TIME, because packets are reordered by overtaking delayed ones");
   }
   Words words = {"delay", time_word(options, options.delay), "reorder"};
-  words.push_back(percent_word("the share", options.words[0]));
+  words.push_back(percent_word("the percentage", options.words[0]));
   if (options.words.size() > 1) {
     words.push_back(percent_word("the correlation", options.words[1]));
   }
@@ -177,7 +179,7 @@ Words words_of_verb(const ChaosOptions& options) {
     return {"rate", tc_rate(parse_rate("the rate", options.words[0]))};
   }
   expect_words(options, 1, 1, "PERCENT");
-  return {options.verb, percent_word("the share", options.words[0])};
+  return {options.verb, percent_word("the percentage", options.words[0])};
 }
 
 }  // namespace
@@ -192,11 +194,12 @@ Nanoseconds parse_time(std::string_view what, std::string_view text, std::string
     throw BadUsage(
         sentence(what, text, "needs a unit: write " + std::string(text) + std::string(usual_unit)));
   }
-  throw BadUsage(sentence(what,
-                          text,
-                          fault == TimeFault::too_long
-                              ? "is too long"
-                              : "is no time: write it as 200ms, 1.5s or 1m30s"));
+  throw BadUsage(
+      sentence(what,
+               text,
+               fault == TimeFault::too_long
+                   ? "is too long"
+                   : "is not a valid duration; use a form such as 200ms, 1.5s or 1m30s"));
 }
 
 std::string tc_time(Nanoseconds time) {
@@ -210,7 +213,8 @@ double parse_percent(std::string_view what, std::string_view text) {
   }
   const std::optional<double> percent = read_number(digits);
   if (!percent || *percent < 0 || *percent > 100) {
-    throw BadUsage(sentence(what, text, "is no percentage: write it as 5%, from 0% to 100%"));
+    throw BadUsage(
+        sentence(what, text, "is not a valid percentage; use a value such as 5%, from 0% to 100%"));
   }
   return *percent;
 }
@@ -224,11 +228,11 @@ std::uint64_t parse_rate(std::string_view what, std::string_view text) {
   const std::string_view unit = text.substr(digits);
   if (number && unit.ends_with("bps")) {
     const std::string bit = std::string(unit.substr(0, unit.size() - 3)) + "bit";
-    throw BadUsage(sentence(what,
-                            text,
-                            "is ambiguous: bps are bytes for tc and bits elsewhere; write " +
-                                decimal(*number) + bit + " for bits or " + decimal(*number * 8) +
-                                bit + " for bytes"));
+    throw BadUsage(sentence(
+        what,
+        text,
+        "is ambiguous: bps means bytes per second in tc but bits per second elsewhere; write " +
+            decimal(*number) + bit + " for bits or " + decimal(*number * 8) + bit + " for bytes"));
   }
   if (number && unit.empty()) {
     throw BadUsage(sentence(
@@ -238,7 +242,8 @@ std::uint64_t parse_rate(std::string_view what, std::string_view text) {
   }
   const auto scale = std::ranges::find(rate_units, unit, &Unit::name);
   if (!number || scale == rate_units.end()) {
-    throw BadUsage(sentence(what, text, "is no rate: write it as 500kbit, 1mbit or 1gbit"));
+    throw BadUsage(
+        sentence(what, text, "is not a valid rate; use a form such as 500kbit, 1mbit or 1gbit"));
   }
   const double bits = *number * static_cast<double>(scale->scale);
   if (bits < 1 || bits > rate_max) {

@@ -44,7 +44,7 @@ bool parse_switch(const std::string& what, const std::string& value) {
   if (value == "0" || value == "false" || value == "no" || value == "off") {
     return false;
   }
-  throw BadUsage(what + " is on or off: \"" + value + "\" is neither true nor false");
+  throw BadUsage(what + " takes a boolean: \"" + value + "\" is neither true nor false");
 }
 
 // "-addr :" + the port that follows, "-o json", "-id".
@@ -124,7 +124,7 @@ class Normaliser {
   void read_output(const Token& token) {
     const std::string form = token.value ? *token.value : rest_.empty() ? "" : take();
     if (form != "json" && form != "text") {
-      throw BadUsage("-o: \"" + form + "\" is none of text, json");
+      throw BadUsage("-o: \"" + form + "\" is not one of text, json");
     }
     if (form == "json") {
       read_flag(*find("json"), {.name = "json", .value = {}});
@@ -147,7 +147,7 @@ class Normaliser {
   void refuse_cut_list(const Flag& flag, const std::string& value) const {
     if (flag.list && value.ends_with(',') && !rest_.empty() && !as_flag(rest_.front())) {
       throw BadUsage("-" + flag.name + ": \"" + value + "\" ends with a comma, and \"" +
-                     rest_.front() + "\" follows; write the list without blanks");
+                     rest_.front() + "\" follows; write the list without spaces");
     }
   }
 
@@ -179,7 +179,7 @@ class Normaliser {
       const auto [first, is_new] = places.try_emplace(flag->name, setting.where);
       if (!is_new && !flag->repeatable) {
         throw BadUsage(setting.where + ": " + flag->name + " is given twice; " + first->second +
-                       " has it, too");
+                       " also sets it");
       }
       if (!seen_.contains(flag->name)) {
         take_setting(*flag, setting);
@@ -211,22 +211,23 @@ class Normaliser {
 
   [[noreturn]] void refuse_setting(const Setting& setting) const {
     if (setting.name == "config") {
-      throw BadUsage(setting.where +
-                     ": a file of settings names no other; write all into this one");
+      throw BadUsage(
+          setting.where +
+          ": a configuration file cannot include another; put all settings in this file");
     }
     const std::string meant = similar_flag(setting.name, names());
-    throw BadUsage(setting.where + ": there is no setting \"" + setting.name + "\"" +
-                   (meant.empty() ? "; the flags of --help can stand there, without dashes"
+    throw BadUsage(setting.where + ": unknown setting \"" + setting.name + "\"" +
+                   (meant.empty() ? "; settings are the flags listed by --help, without dashes"
                                   : "; did you mean " + meant + "?"));
   }
 
   [[noreturn]] void refuse_unknown(const std::string& argument) const {
-    const std::string sentence = "there is no flag " + argument.substr(0, argument.find('='));
+    const std::string sentence = "unknown flag " + argument.substr(0, argument.find('='));
     const auto meant = correct_flag(names(), argument);
     if (!meant) {
-      throw BadUsage(sentence + "; if it is no flag, write -- before it");
+      throw BadUsage(sentence + "; if it is not a flag, write -- before it");
     }
-    throw BadUsage(sentence + (meant->name.empty() ? "; what it says stands without a flag"
+    throw BadUsage(sentence + (meant->name.empty() ? "; pass its value as an operand"
                                                    : "; did you mean " + text_of(*meant) + "?"));
   }
 
@@ -254,8 +255,7 @@ std::string no_number(const std::string& complaint) {
   const std::size_t flag = std::min(complaint.find("--"), complaint.size());
   const std::size_t equals = std::min(complaint.find(" = ", flag), complaint.size());
   return complaint.substr(std::min(flag + 1, equals), equals - std::min(flag + 1, equals)) +
-         ": \"" + complaint.substr(std::min(equals + 3, complaint.size())) +
-         "\" is no whole number";
+         ": \"" + complaint.substr(std::min(equals + 3, complaint.size())) + "\" is not an integer";
 }
 
 std::vector<Flag> flags_of(const CLI::App& app) {
@@ -304,7 +304,7 @@ std::string environment_twin(const std::string& flag) {
 std::string origin_in_file(std::string_view complaint,
                            const std::map<std::string, std::string>& places) {
   const auto place = places.find(flag_in(complaint));
-  return place == places.end() ? "" : " (" + place->second + " says so)";
+  return place == places.end() ? "" : " (set in " + place->second + ")";
 }
 
 std::string origin_of(std::string_view complaint,
@@ -320,7 +320,7 @@ std::string origin_of(std::string_view complaint,
   });
   for (const std::string& variable : {environment_twin(flag), environment_twin("chaos-" + flag)}) {
     if (!is_given && !environment(variable).value_or("").empty()) {
-      return " (" + variable + " in the environment says so)";
+      return " (set by " + variable + " in the environment)";
     }
   }
   return "";
@@ -368,7 +368,7 @@ std::vector<FlagText> flag_texts(const CLI::App& app) {
                      .value = takes_value ? value_name(*option) : "",
                      .value_optional = takes_value && option->get_items_expected_min() == 0,
                      .what = option->get_description() +
-                             (option->check_lname("json") ? " (-o json is the same)" : "")});
+                             (option->check_lname("json") ? " (same as -o json)" : "")});
   }
   return flags;
 }

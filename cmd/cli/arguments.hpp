@@ -60,7 +60,7 @@ struct Parsed {
   std::map<std::string, std::string> places;  // as in Normalised
 };
 
-// " (line 3 of node0.conf says so)" when a complaint is about a flag that a file gave.
+// " (set in line 3 of node0.conf)" when a complaint is about a flag that a file gave.
 std::string origin_in_file(std::string_view complaint,
                            const std::map<std::string, std::string>& places);
 

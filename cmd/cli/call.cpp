@@ -96,7 +96,7 @@ class Sayings {
  public:
   explicit Sayings(const std::vector<HostPort>& endpoints) : was_asked_(endpoints.size()) {
     for (const HostPort& endpoint : endpoints) {
-      said_.push_back(to_string(endpoint) + ": not asked, for the time was up");
+      said_.push_back(to_string(endpoint) + ": not tried before the timeout");
     }
   }
 
@@ -137,7 +137,7 @@ std::string saying_of(const HostPort& endpoint, const HttpResult& result) {
   if (result.has_value()) {
     return name + ": " +
            (is_of_node(*result) ? error_message(*result)
-                                : "no graftd node, or a proxy that reaches none; it says HTTP " +
+                                : "not a graftd node, or a proxy that cannot reach one: HTTP " +
                                       std::to_string(result->status) + " " +
                                       std::string(reason_phrase(result->status)));
   }

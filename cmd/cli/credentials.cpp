@@ -26,7 +26,7 @@ SharedCredentials& shared_credentials() {
 std::string checked_token(const std::string& flag, std::string token) {
   token.erase(token.find_last_not_of(" \t\r\n") + 1);
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
-    throw BadUsage(flag + ": that is no token; it is one word, ID.SECRET");
+    throw BadUsage(flag + ": invalid token; expected the form ID.SECRET");
   }
   return token;
 }
@@ -40,7 +40,7 @@ std::string token_of(const CredentialWords& words, const std::optional<std::stri
   }
   const std::optional<std::string> text = read_small_file(words.token_file);
   if (!text) {
-    throw BadUsage("-token-file: there is no such file");  // its name may be a token, by mistake
+    throw BadUsage("-token-file: file not found");  // its name may be a token, by mistake
   }
   return checked_token("-token-file", *text);
 }
@@ -58,7 +58,7 @@ std::shared_ptr<Certificates> client_certificates(const std::string& folder,
 void require_certs_for(std::string_view flag, std::string_view text, const std::string& folder) {
   if (folder.empty() && text.find("https://") != std::string_view::npos) {
     throw BadUsage(std::string(flag) +
-                   ": https:// asks for TLS; add -certs DIR, whose ca.crt says whom to trust");
+                   ": https:// requires TLS; add -certs DIR, where DIR/ca.crt is the CA to trust");
   }
 }
 

@@ -17,11 +17,11 @@ struct CredentialWords {
   std::string token_file;
 };
 
-constexpr const char* certs_help = "speak TLS, with this folder of `graftd cert new`";
+constexpr const char* certs_help = "use TLS with the certificates in DIR (see `graftd cert new`)";
 constexpr const char* token_help =
-    "show this token to nodes; others on this machine can read a command line, and not "
-    "GRAFTD_TOKEN";
-constexpr const char* token_file_help = "show the token in this file to nodes";
+    "authenticate with this token; prefer GRAFTD_TOKEN, because other local users can see command "
+    "lines";
+constexpr const char* token_file_help = "authenticate with the token in this file";
 
 // That of -token, else of -token-file, else `inherited`, the one of the environment; empty: none.
 // Throws BadUsage, which never quotes it.

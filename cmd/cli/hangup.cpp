@@ -48,9 +48,9 @@ void say_kept(const Stream& stream) {
   const auto say = [](const char* text) {
     [[maybe_unused]] const ssize_t ignored = write(STDERR_FILENO, text, std::strlen(text));
   };
-  say("graftd: SIGHUP: cannot open ");
+  say("graftd: SIGHUP: cannot reopen ");
   say(stream.path.data());
-  say(" anew, so the old file is written on; may this user write there?\n");
+  say("; still writing to the old file. Check that this user has write permission\n");
 }
 
 void open_anew(const Stream& stream) {

@@ -6,16 +6,15 @@
 namespace graftd {
 
 std::string loopback_rule() {
-  return "without certificates graftd listens on loopback only, since whoever reaches it could "
-         "read "
-         "and write everything; add -certs DIR (`graftd cert new` makes them), or -insecure if you "
-         "trust everybody in this network";
+  return "without certificates graftd listens on loopback only, because any client could read and "
+         "write all keys; add -certs DIR (see `graftd cert new`), or -insecure on a trusted "
+         "network";
 }
 
 void require_loopback(std::string_view flag, const HostPort& address) {
   if (!is_this_machine(address.host)) {
-    throw BadUsage(std::string(flag) + ": " + to_string(address) + " is no loopback address, and " +
-                   loopback_rule());
+    throw BadUsage(std::string(flag) + ": " + to_string(address) +
+                   " is not a loopback address, and " + loopback_rule());
   }
 }
 

@@ -43,7 +43,7 @@ Setting read_line(const std::string& line, const std::string& where) {
   const std::string name = trimmed(line.substr(0, equals));
   if (equals == std::string::npos || name.empty()) {
     throw BadUsage(where + ": \"" + line +
-                   "\" is no setting; write name = value, as in haddr = 0.0.0.0:11000");
+                   "\" is not a setting; write name = value, as in haddr = 0.0.0.0:11000");
   }
   return {.name = name.substr(std::min(name.find_first_not_of('-'), name.size())),
           .value = unquoted(without_comment(trimmed(line.substr(equals + 1)))),

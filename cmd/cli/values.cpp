@@ -66,7 +66,7 @@ HostPort parse_host_port(std::string_view what,
   const std::string whole = "host:" + std::string(port);
   auto read = read_endpoint(port.empty() ? text : whole, port_default);
   if (const BadAddress* bad = std::get_if<BadAddress>(&read)) {
-    refuse_address(what, port.empty() ? bad->sentence : quoted + " is no port from 1 to 65535");
+    refuse_address(what, port.empty() ? bad->sentence : quoted + " is not a port from 1 to 65535");
   }
   HostPort address = std::get<HostPort>(std::move(read));
   if (!port.empty()) {
@@ -83,9 +83,9 @@ std::vector<HostPort> parse_endpoints(std::string_view what,
     const std::size_t end = std::min(rest.find_first_of(between_lists), rest.size());
     std::string_view part = trimmed_text(rest.substr(0, end));
     if (part.empty()) {
-      refuse_address(
-          what,
-          "\"" + std::string(text) + "\" lacks an address; write them as node0:11000,node1:11000");
+      refuse_address(what,
+                     "\"" + std::string(text) +
+                         "\" has an empty address; write the list as node0:11000,node1:11000");
     }
     while (!part.empty()) {
       const std::size_t blank = std::min(part.find_first_of(blanks), part.size());

@@ -30,7 +30,7 @@ Choice parse_choice(std::string_view what,
     }
     names += (names.empty() ? "" : ", ") + std::string(name);
   }
-  throw BadUsage(std::string(what) + ": \"" + std::string(text) + "\" is none of " + names);
+  throw BadUsage(std::string(what) + ": \"" + std::string(text) + "\" is not one of " + names);
 }
 
 // As read_endpoint (core/host_port.hpp). A port alone, "11000" or ":11000", is one of

@@ -71,7 +71,7 @@ std::string misspelt_variable(const Manual& program,
     if (!near.empty() && !has(names, meant) && !is_given(arguments, meant) &&
         std::ranges::none_of(graftd().commands,
                              [&](const Manual& other) { return has(twins_of(other), name); })) {
-      return name + " is set, and nothing reads it: its name is " + meant;
+      return name + " is set but not recognized; did you mean " + meant + "?";
     }
   }
   return "";

@@ -22,16 +22,16 @@ std::optional<HttpResponse> answer_of(ClientRun& run, CallAnswer answer) {
   return std::visit(
       overloaded{[](HttpResponse& response) { return std::optional(std::move(response)); },
                  [&](const NoAnswer& none) {
-                   run.streams.err << "graftd client: "
-                                   << (run.caller.has_heard() ? "not done: " : "no answer: ")
-                                   << none.message << "\n";
+                   run.streams.err
+                       << "graftd client: "
+                       << (run.caller.has_heard() ? "request failed: " : "no response: ")
+                       << none.message << "\n";
                    return std::optional<HttpResponse>();
                  },
                  [&](const OutcomeUnknown& unknown) {
-                   run.streams.err
-                       << "graftd client: outcome unknown: " << unknown.message
-                       << "\nIt may have been applied, or may still be. Read before you write "
-                          "again.\n";
+                   run.streams.err << "graftd client: outcome unknown: " << unknown.message
+                                   << "\nThe write may have been applied, or may still be. Read "
+                                      "the key before you retry.\n";
                    return std::optional<HttpResponse>();
                  }},
       answer);
@@ -92,7 +92,7 @@ int report(ClientRun& run, CallAnswer answer, std::string (*as_text)(const boost
   boost::system::error_code failure;
   const boost::json::value body = boost::json::parse(response->body, failure);
   if (failure) {
-    run.streams.err << "graftd client: the answer is no JSON; is this a graftd node?\n";
+    run.streams.err << "graftd client: the response is not JSON; is this a graftd node?\n";
     return client_exit_unreachable;
   }
   run.streams.out << (run.options.output == Output::text ? as_text(body)

@@ -24,7 +24,7 @@ void refuse_doubtful_help(const std::vector<std::string>& words, const ClientVer
   const std::string name = verb == nullptr ? "" : verb->manual.name;
   if (words.size() > 1 && (name == "put" || name == "get" || name == "del")) {
     throw BadUsage(
-        "nothing was done: -h asks for help; if it is a key or a value, write -- before the "
+        "nothing was done: -h requests help; to use it as a key or value, put -- before the "
         "operands: " +
         name + " -- ...");
   }
@@ -34,9 +34,9 @@ int run_verb(const ClientVerb& verb, ClientRun& run) {
   const int exit_code = verb.run(run);
   if (exit_code == client_exit_unreachable && !run.options.endpoints_told &&
       !run.caller.has_heard()) {
-    run.streams.err << "Nobody said where the nodes are, so " +
+    run.streams.err << "No endpoint was specified, so the default " +
                            to_string(run.caller.endpoints().front()) +
-                           " was asked; -endpoints HOST:PORT or GRAFTD_ENDPOINTS says it\n";
+                           " was used; set -endpoints HOST:PORT or GRAFTD_ENDPOINTS\n";
   }
   return exit_code;
 }
@@ -59,7 +59,7 @@ void show_in_place(const ClientVerb& verb, const ClientRun& run) {
 [[noreturn]] void repeat(const ClientVerb& verb, ClientRun& run) {
   const bool only_reads = run.operands.empty() || verb.manual.commands.empty();
   if (!verb.only_reads || !only_reads) {
-    throw BadUsage("-w repeats what only reads: get, status, members or leader");
+    throw BadUsage("-w applies only to read-only commands: get, status, members or leader");
   }
   for (;;) {
     const auto next = std::chrono::steady_clock::now() + *run.options.watch;
@@ -85,9 +85,10 @@ std::string all_verbs_or(const std::string& last_link) {
 
 [[noreturn]] void refuse_verb(const std::vector<std::string>& words) {
   if (words.empty()) {
-    throw BadUsage("say what to do: " + all_verbs_or("or"));
+    throw BadUsage("missing command; use one of: " + all_verbs_or("or"));
   }
-  throw BadUsage("there is no \"" + words.front() + "\"; there are " + all_verbs_or("and"));
+  throw BadUsage("unknown command \"" + words.front() + "\"; the commands are " +
+                 all_verbs_or("and"));
 }
 
 }  // namespace
@@ -129,15 +130,15 @@ Manual client_manual() {
   Manual manual{
       .name = "client",
       .operands = "[flags] COMMAND ...",
-      .summary = "read and write from the command line",
-      .text = "Some commands have flags of their own: `graftd client get --help` tells them.",
+      .summary = "read and write keys, and manage the cluster",
+      .text = "Some commands have additional flags; see, for example, `graftd client get --help`.",
       .flags = common_flags(),
-      .notes =
-          {{"Exit codes",
-            "0 done, 1 a negative answer (no such key, refused), 2 wrong usage, 3 nobody could "
-            "be reached, no quorum, or the outcome of a write is unknown."},
-           {"Environment",
-            "every flag is also read from there: -endpoints from GRAFTD_ENDPOINTS."}},
+      .notes = {{"Exit codes",
+                 "0 success, 1 negative result (key not found, request rejected), 2 usage error, 3 "
+                 "no endpoint reachable, no quorum, or the outcome of a write is unknown."},
+                {"Environment",
+                 "every flag can also be set by an environment variable, such as GRAFTD_ENDPOINTS "
+                 "for -endpoints."}},
       .examples = "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 put user kj"};
   manual.habits = client_habits();
   manual.lacks = client_lacks();

@@ -84,7 +84,7 @@ int exit_code_of(int status) {
 int run_program(Start start, const std::string& input) {
   start.input = file_of(input);
   if (start.input < 0) {
-    std::cerr << "graftd client: no room for a value: " << why(errno) << "\n";
+    std::cerr << "graftd client: cannot buffer the value for the program: " << why(errno) << "\n";
     return exit_not_found;
   }
   const pid_t child = start_program(start);

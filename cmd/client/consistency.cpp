@@ -166,7 +166,7 @@ class Prober {
       return is_told;
     }
     operation.succeeded = operation.kind == OperationKind::write ||
-                          (is_done && result->body.starts_with("{\"held\":true"));
+                          (is_done && result->body.starts_with("{\"succeeded\":true"));
     const bool is_sure = is_answer ? surely_without_effect(status, true) && !is_done
                                    : !result.has_value() && !result.error().maybe_handled;
     notes_.end(number, is_sure ? std::nullopt : std::optional(operation), is_done);
@@ -258,8 +258,9 @@ int tell_failure(const ClientRun& run, Linearizability verdict, const std::vecto
     run.streams.out << "{\"linearizable\":" << (is_no ? "false" : "null")
                     << ",\"answers\":" << violation_json(key) << "}\n";
   } else {
-    run.streams.out << (is_no ? "not linearizable: no order explains what one key showed\n"
-                              : "undecided: too many answers were lost\n");
+    run.streams.out
+        << (is_no ? "not linearizable: no order of operations explains the responses for one key\n"
+                  : "undecided: too many responses were lost\n");
     tell_violation(run.streams.out, key);
   }
   return client_exit_negative;
@@ -307,8 +308,8 @@ int check_consistency(ClientRun& run) {
   }
   {
     ProgressLine line(run.streams);
-    line.tell(std::to_string(clients) + " clients write and read for " +
-              to_string(run.options.bench.length) + "; Ctrl-C ends it earlier");
+    line.tell(std::to_string(clients) + " clients are reading and writing for " +
+              to_string(run.options.bench.length) + "; press Ctrl-C to stop early");
     wait_unless_interrupted(run.options.bench.length);
   }
   is_over = true;
@@ -317,7 +318,7 @@ int check_consistency(ClientRun& run) {
   }
   const std::size_t answered = answers_in(notes);
   if (answered == 0) {
-    run.streams.err << "graftd client: nobody answered, so nothing was checked\n";
+    run.streams.err << "graftd client: no endpoint responded, so nothing was checked\n";
     return client_exit_unreachable;
   }
   run.caller.ask("DELETE", "/v1/kv", "prefix=" + name + "/", "", Effect::write);
@@ -331,7 +332,7 @@ int check_consistency(ClientRun& run) {
     run.streams.out << "{\"linearizable\":true,\"answered\":" << answered
                     << ",\"clients\":" << clients << ",\"keys\":" << notes.keys().size() << "}\n";
   } else {
-    run.streams.out << "linearizable: " << answered << " answers to " << clients << " clients at "
+    run.streams.out << "linearizable: " << answered << " responses to " << clients << " clients on "
                     << notes.keys().size() << " keys\n";
   }
   return 0;

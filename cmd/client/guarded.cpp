@@ -73,7 +73,8 @@ GuardedProgram::GuardedProgram(const std::vector<std::string>& words,
   void* page =
       ::mmap(nullptr, sizeof(Limits), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (page == MAP_FAILED) {
-    throw std::runtime_error("no memory for a guard: " + std::generic_category().message(errno));
+    throw std::runtime_error("cannot allocate memory for the watchdog process: " +
+                             std::generic_category().message(errno));
   }
   limits_ = new (page) Limits;
   prolong(ends);
@@ -91,7 +92,7 @@ GuardedProgram::GuardedProgram(const std::vector<std::string>& words,
   if (guard_ < 0) {
     const int error = errno;
     send(SIGKILL);
-    throw std::runtime_error("nobody can guard the program, so it was ended: " +
+    throw std::runtime_error("cannot start the watchdog process, so the program was killed: " +
                              std::generic_category().message(error));
   }
 }

@@ -6,33 +6,36 @@ namespace graftd {
 namespace {
 
 constexpr std::string_view in_order =
-    "keys come in their order; `graftd client ls PREFIX`, `get -prefix` and `del -prefix` choose "
-    "those that begin alike";
+    "keys are always sorted by name; select them by prefix with `graftd client ls PREFIX`, `get "
+    "-prefix` or `del -prefix`";
 constexpr std::string_view by_watch =
-    "`graftd client watch -prefix PREFIX` prints all that happens to keys that begin so, and to "
-    "all "
-    "keys with an empty one";
+    "`graftd client watch -prefix PREFIX` prints every change to keys with that prefix; an empty "
+    "prefix matches all keys";
 constexpr std::string_view by_condition =
-    "`graftd client put -if-revision N KEY VALUE` writes only what nobody has changed since, `put "
-    "-if-absent` only what is not there, and `txn` several keys at once";
+    "use a conditional write: `graftd client put -if-revision N KEY VALUE` writes only if the key "
+    "is unchanged, `put -if-absent` only if it does not exist, and `txn` updates several keys "
+    "atomically";
 constexpr std::string_view by_lease =
-    "`graftd client put -ttl 30s KEY VALUE` writes a key that goes by itself, and `graftd client "
-    "lease` tells of leases";
+    "`graftd client put -ttl 30s KEY VALUE` writes a key that expires, and `graftd client lease` "
+    "manages leases";
 constexpr std::string_view by_program =
-    "`graftd client lock NAME -- PROGRAM` holds a name while a program runs";
+    "`graftd client lock NAME -- PROGRAM` holds a lock while a program runs";
 constexpr std::string_view no_previous =
-    "an answer does not tell the value before; `graftd client get -revision N KEY` reads it";
+    "the response does not include the previous value; `graftd client get -revision N KEY` reads "
+    "it";
 constexpr std::string_view by_login =
-    "people use `graftd client login NAME`, programs a token: docs/operations/security.md tells how";
+    "authenticate with `graftd client login NAME` or with a token; see docs/operations/security.md";
 constexpr std::string_view by_certs =
-    "TLS takes one flag, -certs DIR: a folder with ca.crt, tls.crt and tls.key, as `graftd cert "
-    "new` makes it";
+    "TLS is configured with one flag, -certs DIR: a directory with ca.crt, tls.crt and tls.key, as "
+    "created by `graftd cert new`";
 constexpr std::string_view by_snapshot =
     "`graftd client snapshot save FILE` saves the whole store, and `graftd restore -id ID FILE "
-    "DATA-DIR` makes a new cluster out of it";
-constexpr std::string_view by_itself = "a node does that by itself; nothing has to be ordered";
+    "DATA-DIR` creates a new cluster from the backup";
+constexpr std::string_view by_itself =
+    "graftd needs no defragmentation and has no alarms to clear: nodes reclaim space "
+    "automatically, and `graftd client status` reports problems";
 constexpr std::string_view leaving =
-    "a node that is stopped stays a member; `graftd client members remove ID` lets it go for good";
+    "a stopped node remains a member; `graftd client members remove ID` removes it permanently";
 
 }  // namespace
 

@@ -119,7 +119,7 @@ class Holder {
         throw Refusal(error_message(*response));
       }
       if (awake_or_asleep() > give_up) {
-        complain("nobody takes the request: " + said_by(answer));
+        complain("cannot request the lock: " + said_by(answer));
       }
       std::this_thread::sleep_for(pause_after_silence);
     }
@@ -131,7 +131,7 @@ class Holder {
       throw std::runtime_error(sentence);
     }
     if (!std::exchange(has_complained_, true)) {
-      run_.streams.err << "graftd client: " << sentence << "\ngraftd client: goes on trying\n"
+      run_.streams.err << "graftd client: " << sentence << "\ngraftd client: retrying\n"
                        << std::flush;
     }
   }
@@ -141,7 +141,7 @@ class Holder {
       return none->message;
     }
     const auto* unknown = std::get_if<OutcomeUnknown>(&answer);
-    return unknown != nullptr ? unknown->message : "no majority answers";
+    return unknown != nullptr ? unknown->message : "no quorum";
   }
 
   // For people who look who holds it.
@@ -170,11 +170,11 @@ class Holder {
     if (ours == keys->get_array().end()) {
       return place;
     }
-    place.fence = number_in(ours->as_object(), "created");
+    place.fence = number_in(ours->as_object(), "create_revision");
     place.lease = number_in(ours->as_object(), "lease");
     std::uint64_t nearest = 0;
     for (const json::value& one : keys->get_array()) {
-      const std::uint64_t created = number_in(one.as_object(), "created");
+      const std::uint64_t created = number_in(one.as_object(), "create_revision");
       if (created < place.fence && created > nearest) {
         nearest = created;
         place.before = bytes_in(one.as_object(), "key");
@@ -217,7 +217,8 @@ class Holder {
     HttpRequest request;
     request.method = "GET";
     request.target = "/v1/watch?key=" + percent_encode(place.before) +
-                     "&since=" + std::to_string(place.revision + 1) + "&mark=200ms";
+                     "&start_revision=" + std::to_string(place.revision + 1) +
+                     "&progress_interval=200ms";
     request.headers.emplace_back("Accept", "application/x-ndjson");
     for (const HostPort& endpoint : run_.caller.endpoints()) {
       bool is_gone = false;
@@ -251,7 +252,8 @@ class Holder {
   }
 
   std::optional<int> run_program_for(const Place& place) {
-    run_.streams.err << "graftd client: holds " << name_ << " with fence " << place.fence << "\n"
+    run_.streams.err << "graftd client: acquired " << name_ << " with fencing token " << place.fence
+                     << "\n"
                      << std::flush;
     GuardedProgram program(command_,
                            {{"GRAFTD_FENCE", std::to_string(place.fence)},
@@ -304,8 +306,8 @@ class Holder {
 
 void expect_name_and_program(const ClientRun& run, const std::string& verb) {
   if (run.operands.size() < 2 || run.operands.front().empty()) {
-    throw BadUsage(verb + " takes a name and a program, which runs while it is held: " + verb +
-                   " backup -- ./backup.sh");
+    throw BadUsage(verb + " takes a lock name and a program to run while the lock is held: " +
+                   verb + " backup -- ./backup.sh");
   }
 }
 
@@ -329,8 +331,8 @@ int hold_lock(ClientRun& run) {
   const std::optional<int> exit_code = hold(run, false);
   if (!exit_code) {
     run.streams.err << "graftd client: lost " << run.operands.front()
-                    << ": its lease could not be renewed, so the program was ended before "
-                       "anybody else could hold it\n";
+                    << ": its lease could not be renewed, so the program was terminated before "
+                       "another client could acquire the lock\n";
   }
   return exit_code.value_or(client_exit_negative);
 }
@@ -342,7 +344,7 @@ int stand_for_election(ClientRun& run) {
       return *exit_code;
     }
     run.streams.err << "graftd client: lost " << run.operands.front()
-                    << ", ended the program, and stands again\n"
+                    << "; terminated the program and rejoined the election\n"
                     << std::flush;
   }
 }

@@ -94,12 +94,12 @@ std::optional<IncidentLine> read_incident(const json::value& story, const std::s
   boost::system::error_code missing;
   const json::value* newest = story.find_pointer("/incidents/0", missing);
   const json::object* incident = newest == nullptr ? nullptr : newest->if_object();
-  if (incident == nullptr || !incident->contains("head") || !tells_of(story, node)) {
+  if (incident == nullptr || !incident->contains("title") || !tells_of(story, node)) {
     return std::nullopt;
   }
   const json::value* from = incident->if_contains("from");
   const std::int64_t* at_us = from == nullptr ? nullptr : from->if_int64();
-  IncidentLine line{.at_us = at_us == nullptr ? 0 : *at_us, .text = text_of(incident->at("head"))};
+  IncidentLine line{.at_us = at_us == nullptr ? 0 : *at_us, .text = text_of(incident->at("title"))};
   return line.text.empty() ? std::nullopt : std::optional(line);
 }
 

@@ -20,7 +20,7 @@ struct IncidentLine {
 // "12:04:07 node0 stopped. ...", by the clock on the wall here; with the day when it is not today.
 std::string to_text(const IncidentLine& line, std::int64_t now_us);
 
-// {"now":...,"incidents":[{"from":µs,"head":[...]}]}, as vizor's /api/story answers. Nothing when
+// {"now":...,"incidents":[{"from":µs,"title":[...]}]}, as vizor's /api/story answers. Nothing when
 // there is no incident, or when it is the story of a cluster without the member `node`.
 std::optional<IncidentLine> read_incident(const boost::json::value& story, const std::string& node);
 

@@ -37,7 +37,7 @@ std::string read_value(std::istream& in, const std::string& what) {
     throw BadUsage("put: cannot read " + what + ": " + std::generic_category().message(errno));
   }
   if (value.size() > value_bytes_most) {
-    throw BadUsage("put: " + what + " is longer than 64 MiB, the most that a node can take");
+    throw BadUsage("put: " + what + " exceeds 64 MiB, the largest value that a node can accept");
   }
   return value;
 }
@@ -45,7 +45,7 @@ std::string read_value(std::istream& in, const std::string& what) {
 // "-": standard input; "@file": a file; "@@text": "@text"; else the word itself.
 std::string value_of(ClientRun& run, const std::string& word) {
   if (word == "-") {
-    return read_value(run.streams.in, "the standard input");
+    return read_value(run.streams.in, "standard input");
   }
   if (word.starts_with("@@") || !word.starts_with('@')) {
     return word.starts_with('@') ? word.substr(1) : word;
@@ -54,14 +54,14 @@ std::string value_of(ClientRun& run, const std::string& word) {
   std::ifstream file(word.substr(1), std::ios::binary);
   if (!file) {
     throw BadUsage("put: cannot read " + name + ": " + std::generic_category().message(errno) +
-                   "; a value that begins with @ is written with two of them");
+                   "; to write a value that begins with @, use @@");
   }
   return read_value(file, name);
 }
 
 std::string key_path(const std::string& key) {
   if (key.empty()) {
-    throw BadUsage("a key has at least one character");
+    throw BadUsage("the key must not be empty");
   }
   return "/v1/kv/" + percent_encode(key);
 }
@@ -83,8 +83,8 @@ std::string pairs_json(const Pairs& pairs) {
     const bool text = append_json_string(body, key);
     body += ":";
     if (!append_json_string(body, value) || !text) {
-      throw BadUsage("put: several pairs at once must be UTF-8 text, and the pair of \"" + key +
-                     "\" is not; put it alone");
+      throw BadUsage("put: multiple pairs must be UTF-8 text, but the pair with key \"" + key +
+                     "\" is not; write it with a separate put");
     }
   }
   return body + "}";
@@ -189,14 +189,14 @@ void refuse_doubtful_pairs(const std::vector<std::string>& operands) {
   if (are_options_of_redis(more)) {
     throw BadUsage(
         "put: \"" + more.front() +
-        "\" is an option of redis, and nothing was written: -ttl lets a key expire, and a "
-        "condition is told by -if-absent or -if-revision; if it is a key, name it first");
+        "\" is a Redis option, so nothing was written; use -ttl for expiry and -if-absent or "
+        "-if-revision for conditions. If it is a key, put that pair first");
   }
   if (operands.empty() || operands.size() % 2 != 0) {
     const std::string first = operands.empty() ? "" : operands.front();
     const std::size_t equals = first.find('=');
     const bool in_one = operands.size() == 1 && equals != std::string::npos && equals > 0;
-    throw BadUsage("put takes pairs of key and value: put " +
+    throw BadUsage("put takes key-value pairs: put " +
                    (in_one ? first.substr(0, equals) + " " + first.substr(equals + 1) : "user kj"));
   }
 }
@@ -221,7 +221,7 @@ int get_key(ClientRun& run, const std::string& key) {
     return client_exit_unreachable;
   }
   if (response->status == status_not_found) {
-    run.streams.err << "graftd client: there is no key \"" << key << "\"\n";
+    run.streams.err << "graftd client: key not found: \"" << key << "\"\n";
     return client_exit_negative;
   }
   if (!is_success(*response)) {
@@ -242,12 +242,12 @@ int get_key(ClientRun& run, const std::string& key) {
 
 int put_keys(ClientRun& run) {
   if (run.operands.size() == 1 && run.streams.in_brings_data) {
-    const std::string value = read_value(run.streams.in, "the standard input");
+    const std::string value = read_value(run.streams.in, "standard input");
     if (value.empty() && run.operands.front().find('=') != std::string::npos) {
       refuse_doubtful_pairs(run.operands);
     }
     if (value.empty()) {
-      throw BadUsage("put: nothing came from the standard input; for an empty value write: put " +
+      throw BadUsage("put: standard input is empty; to write an empty value, use: put " +
                      run.operands.front() + " ''");
     }
     return report_write(run, ask_watched(run, "put", "PUT", run.operands.front(), value));
@@ -255,7 +255,7 @@ int put_keys(ClientRun& run) {
   refuse_doubtful_pairs(run.operands);
   if (run.operands.size() > 2 &&
       !(condition_of(run.options).empty() && tie_of(run.options).empty())) {
-    throw BadUsage("put: a condition or a lease is for one key; several are written by txn");
+    throw BadUsage("put: a condition or lease applies to a single key; use txn for several keys");
   }
   if (run.operands.size() > 2) {
     return put_pairs(run);
@@ -268,11 +268,11 @@ std::string read_word(ClientRun& run, const std::string& word) { return value_of
 
 int get_keys(ClientRun& run) {
   if (run.options.prefix) {
-    expect_operands(run, 1, "get -prefix takes the beginning of the keys: get -prefix app/");
+    expect_operands(run, 1, "get -prefix takes one key prefix: get -prefix app/");
     return get_prefix(run, run.operands.front());
   }
   if (run.operands.empty()) {
-    throw BadUsage("get takes a key, or several: get user");
+    throw BadUsage("get takes one or more keys: get user");
   }
   int exit_code = 0;
   for (const std::string& key : run.operands) {
@@ -286,7 +286,7 @@ int get_keys(ClientRun& run) {
 
 int delete_key(ClientRun& run) {
   if (run.options.prefix) {
-    expect_operands(run, 1, "del -prefix takes the beginning of the keys: del -prefix app/");
+    expect_operands(run, 1, "del -prefix takes one key prefix: del -prefix app/");
     return delete_prefix(run, run.operands.front());
   }
   expect_operands(run, 1, "del takes one key: del user");

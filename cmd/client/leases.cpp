@@ -22,7 +22,7 @@ std::string time_text(const boost::json::value& lease, std::string_view name) {
 std::string grant_text(const boost::json::value& body) { return cell(body, "lease") + "\n"; }
 
 std::string leases_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"LEASE", "TIME", "LEFT", "KEYS"}};
+  std::vector<Row> rows = {{"LEASE", "TTL", "REMAINING", "KEYS"}};
   const boost::json::value* leases = body.as_object().if_contains("leases");
   for (const boost::json::value& one :
        leases == nullptr ? boost::json::array() : leases->as_array()) {
@@ -36,7 +36,7 @@ std::string leases_text(const boost::json::value& body) {
 
 std::string lease_text(const boost::json::value& body) {
   std::string text =
-      "lasts " + time_text(body, "ttl_ms") + ", " + time_text(body, "left_ms") + " are left\n";
+      "TTL " + time_text(body, "ttl_ms") + ", " + time_text(body, "left_ms") + " remaining\n";
   const boost::json::value* keys = body.as_object().if_contains("keys");
   for (const boost::json::value& one : keys == nullptr ? boost::json::array() : keys->as_array()) {
     text += cell(one, "key") + "\n";
@@ -48,15 +48,14 @@ std::string lease_text(const boost::json::value& body) {
 
 int manage_leases(ClientRun& run) {
   const std::string typed = run.operands.empty() ? "list" : run.operands.front();
-  const std::string what = typed == "revoke"                               ? "end"
-                           : typed == "keepalive" || typed == "keep-alive" ? "renew"
-                           : typed == "timetolive"                         ? "show"
-                                                                           : typed;
+  const std::string what = typed == "keepalive" || typed == "keep-alive" ? "renew"
+                           : typed == "timetolive"                       ? "show"
+                                                                         : typed;
   if (what == "list" && run.operands.size() <= 1) {
     return report(run, run.caller.ask("GET", "/v1/leases", "", "", Effect::read), leases_text);
   }
   if (run.operands.size() != 2) {
-    throw BadUsage("lease takes list, grant TIME, show ID, renew ID or end ID: lease grant 30s");
+    throw BadUsage("lease takes list, grant TIME, show ID, renew ID or revoke ID: lease grant 30s");
   }
   const std::string& word = run.operands[1];
   if (what == "grant") {
@@ -66,7 +65,8 @@ int manage_leases(ClientRun& run) {
         run, run.caller.ask("POST", "/v1/leases", query, "", Effect::write_once), grant_text);
   }
   if (!std::ranges::all_of(word, is_digit)) {
-    throw BadUsage("\"" + word + "\" is no lease: it is a number, as `lease grant 30s` prints it");
+    throw BadUsage("\"" + word +
+                   "\" is not a lease ID; use the number that `lease grant 30s` prints");
   }
   const std::string path = "/v1/leases/" + word;
   if (what == "show") {
@@ -75,10 +75,11 @@ int manage_leases(ClientRun& run) {
   if (what == "renew") {
     return report_write(run, run.caller.ask("POST", path + "/keepalive", "", "", Effect::read));
   }
-  if (what == "end") {
+  if (what == "revoke") {
     return report_write(run, run.caller.ask("DELETE", path, "", "", Effect::write_once));
   }
-  throw BadUsage("there is no \"lease " + what + "\"; there are list, grant, show, renew and end");
+  throw BadUsage("unknown command \"lease " + what +
+                 "\"; the commands are list, grant, show, renew and revoke");
 }
 
 }  // namespace graftd

@@ -14,8 +14,8 @@ namespace {
 
 std::string plan_text(const BenchOptions& options) {
   std::string text = std::to_string(options.connections) + " connections, ";
-  text += options.rate == 0 ? "each sends when it has its answer"
-                            : std::to_string(options.rate) + " requests a second";
+  text += options.rate == 0 ? "one request in flight on each"
+                            : std::to_string(options.rate) + " requests per second";
   text += "; " + std::to_string(options.value_bytes) + "-byte values, " +
           std::to_string(options.keys) + " keys, " + std::to_string(options.reads_percent) +
           " % reads\n";
@@ -32,7 +32,7 @@ class Pace {
     }
     const std::uint64_t done = result.successes() - std::exchange(successes_, result.successes());
     const std::uint64_t failed = result.failures() - std::exchange(failures_, result.failures());
-    return second + std::to_string(done) + " done, " + std::to_string(failed) + " failed";
+    return second + std::to_string(done) + " succeeded, " + std::to_string(failed) + " failed";
   }
 
  private:
@@ -46,13 +46,13 @@ void remove_keys(ClientRun& run, const BenchResult& result, const BenchWorld& wo
   std::size_t left = 0;
   {
     ProgressLine line(run.streams);
-    line.tell("deletes " + std::to_string(result.written.size()) + " keys; Ctrl-C leaves the rest");
+    line.tell("deleting " + std::to_string(result.written.size()) + " keys; press Ctrl-C to skip");
     left = remove_bench_keys(result.written, run.options.bench, world, longest);
   }
   if (left > 0) {
-    run.streams.err << "graftd client: " << left << " keys named bench-NUMBER are left, since they "
+    run.streams.err << "graftd client: " << left << " keys named bench-NUMBER remain because they "
                     << "could not be deleted within " << to_string(longest)
-                    << "; run bench again when the cluster is well, or delete them with del\n";
+                    << "; run bench again when the cluster is healthy, or delete them with del\n";
   }
 }
 
@@ -83,9 +83,9 @@ int load_cluster(ClientRun& run) {
   }
   const BenchResult result = run_with_progress(run, world);
   if (result.successes() + result.failures() == 0) {
-    run.streams.err << "graftd client: it ended before anything was measured"
-                    << (result.answered ? " (-warm-up says how long it only warms up)\n"
-                                        : ", and nobody had answered\n");
+    run.streams.err << "graftd client: the benchmark ended before anything was measured"
+                    << (result.answered ? " (requests during -warm-up are not measured)\n"
+                                        : "; no endpoint responded\n");
   }
   run.streams.out << (run.options.output == Output::text ? bench_text(result) : bench_json(result));
   run.streams.out.flush();

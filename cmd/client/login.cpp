@@ -36,27 +36,28 @@ void keep_login(const std::filesystem::path& file, const std::string& token) {
   std::filesystem::create_directories(file.parent_path());
   std::filesystem::permissions(file.parent_path(), perms::owner_all);
   if (!(std::ofstream(file) << token << std::endl)) {
-    throw std::runtime_error("cannot write " + file.string() + "; XDG_STATE_HOME says where");
+    throw std::runtime_error("cannot write " + file.string() +
+                             "; set XDG_STATE_HOME to use another directory");
   }
   std::filesystem::permissions(file, perms::owner_read | perms::owner_write);
 }
 
 std::string whoami_text(const boost::json::value& body) {
-  return cell(body, "closed") == "true"
+  return cell(body, "auth_enabled") == "true"
              ? cell(body, "name") + ": " + rights_text(body) + "\n"
-             : "this cluster has no administrator, so it asks nobody who they are\n";
+             : "authentication is disabled: this cluster has no admin user\n";
 }
 
 int log_in(ClientRun& run) {
   if (run.operands.empty()) {
     return report(run, run.caller.ask("GET", "/v1/login", "", "", Effect::read), whoami_text);
   }
-  expect_operands(run, 1, "login takes a name, and asks for the password: login ann");
+  expect_operands(run, 1, "login takes a user name and prompts for the password: login ann");
   const auto files = login_files(run.options, process_environment);
   if (files.empty()) {
     throw BadUsage(run.options.credentials.certs.empty()
-                       ? "a password is sent only with TLS: add -certs DIR/anybody"
-                       : "a login is kept below HOME or XDG_STATE_HOME; set one of them");
+                       ? "passwords are sent only over TLS: add -certs DIR/anybody"
+                       : "cannot store the login token: set HOME or XDG_STATE_HOME");
   }
   const std::string& user = run.operands.front();
   const boost::json::object form = {{"user", user}, {"password", read_password(run, user)}};
@@ -70,16 +71,16 @@ int log_in(ClientRun& run) {
     keep_login(file, token);
   }
   return report(run, *response, [](const boost::json::value& body) {
-    return "logged in as " + cell(body, "user") + " until " + cell(body, "ends") + "\n";
+    return "logged in as " + cell(body, "user") + " until " + cell(body, "expires_at") + "\n";
   });
 }
 
 int log_out(ClientRun& run) {
   constexpr unsigned status_unknown_token = 401;
-  expect_operands(run, 0, "logout takes nothing");
+  expect_operands(run, 0, "logout takes no arguments");
   const std::string token = kept_login(run.options, process_environment);
   if (token.empty()) {
-    run.streams.err << "graftd client: nobody is logged in with this -certs and these endpoints\n";
+    run.streams.err << "graftd client: not logged in with this -certs and these endpoints\n";
     return client_exit_negative;
   }
   use_credentials({.token = token});  // whatever else the environment has
@@ -112,7 +113,7 @@ std::string read_password(ClientRun& run, const std::string& user) {
     termios hidden = before;
     hidden.c_lflag = (hidden.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
     ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
-    run.streams.err << "Password of " << user << ": " << std::flush;
+    run.streams.err << "Password for " << user << ": " << std::flush;
   }
   std::string password;
   std::getline(run.streams.in, password);
@@ -126,9 +127,9 @@ ClientVerb login_verb() {
   return {{.name = "login",
            .aliases = {"whoami"},
            .operands = "[USER]",
-           .summary = "log in with a password, or tell who you are and what you may",
-           .text = "The password is asked for, or read from the standard input. For 12 hours, "
-                   "commands with the same -certs and -endpoints then speak as that user.",
+           .summary = "log in with a password, or show the current user and permissions",
+           .text = "Prompts for the password, or reads it from standard input. For the next 12 "
+                   "hours, commands with the same -certs and -endpoints authenticate as that user.",
            .changes = true,
            .examples = "graftd client -certs certs/anybody login ann"},
           log_in};
@@ -136,7 +137,7 @@ ClientVerb login_verb() {
 
 ClientVerb logout_verb() {
   return {{.name = "logout",
-           .summary = "end a login, here and in the cluster",
+           .summary = "revoke the login token and delete the local copy",
            .changes = true,
            .examples = "graftd client -certs certs/anybody logout"},
           log_out};

@@ -45,8 +45,8 @@ std::string fault_of_name(const std::string& id, const boost::json::array& membe
     }
   }
   return names.empty() ? ""
-                       : "there is no member \"" + id + "\"" +
-                             (of_address.empty() ? "; there are " + names : of_address);
+                       : "unknown member \"" + id + "\"" +
+                             (of_address.empty() ? "; the members are " + names : of_address);
 }
 
 // Of a change to one member. Refusals do not always say that there is none of that name.
@@ -65,7 +65,7 @@ int add_member(ClientRun& run) {
   const bool learner = run.operands.size() == 4 && run.operands[3] == "learner";
   if (run.operands.size() != 3 && !learner) {
     throw BadUsage(
-        "members add takes an id and a Raft address, and perhaps the word learner: members add "
+        "members add takes an ID, a Raft address and optionally the word learner: members add "
         "node3 10.0.0.4:12000");
   }
   std::string body = "{\"id\":";
@@ -111,7 +111,8 @@ int lead(ClientRun& run) {
     return report(run, run.caller.ask("GET", "/v1/leader", "", "", Effect::read), leader_text);
   }
   if (run.operands.front() != "transfer" || run.operands.size() > 2) {
-    throw BadUsage("leader takes nothing, or transfer and perhaps an id: leader transfer node1");
+    throw BadUsage(
+        "leader takes no arguments, or transfer and an optional ID: leader transfer node1");
   }
   constexpr const char* path = "/v1/leader/transfer";
   if (run.operands.size() == 1) {

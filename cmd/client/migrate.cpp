@@ -12,9 +12,9 @@
 namespace graftd {
 
 int migrate(ClientRun& run) {
-  expect_operands(run, 0, "migrate takes flags alone: migrate -from 10.0.0.1:2379");
+  expect_operands(run, 0, "migrate takes flags only: migrate -from 10.0.0.1:2379");
   if (run.options.from.empty()) {
-    throw BadUsage("say where etcd is: migrate -from 10.0.0.1:2379");
+    throw BadUsage("missing the address of etcd: migrate -from 10.0.0.1:2379");
   }
   const MigrationWorld world{
       .tell =

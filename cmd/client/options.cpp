@@ -50,43 +50,49 @@ void declare(CLI::App& app, Words& words) {
   app.set_help_flag();
   app.add_option("--endpoints",
                  words.endpoints,
-                 "HTTP addresses of nodes; the next is asked when one cannot answer (default "
-                 "127.0.0.1:11000)")
+                 "client addresses of the nodes, tried in order (default 127.0.0.1:11000)")
       ->type_name("HOST:PORT,...");
-  app.add_option("--timeout", words.timeout, "how long to try in all (default 5s)")
+  app.add_option("--timeout", words.timeout, "total time limit, including retries (default 5s)")
       ->type_name("TIME");
-  app.add_option("--o", words.output, "text, json, or raw (a value without the newline)")
+  app.add_option("--o",
+                 words.output,
+                 "output format: text (default), json, or raw (the value without a newline)")
       ->type_name("text|json|raw");
   app.add_option("--certs", words.credentials.certs, certs_help)->type_name("DIR");
   app.add_option("--token", words.credentials.token, token_help)->type_name("TOKEN");
   app.add_option("--token-file", words.credentials.token_file, token_file_help)->type_name("FILE");
-  app.add_flag("--local", words.local, "read what the node has, even if it is old");
-  app.add_flag("--cluster", words.cluster, "all members, not only the endpoints");
-  app.add_flag("--prefix", words.prefix, "all keys that begin so");
-  app.add_flag("--keys-only", words.keys, "the keys without their values");
-  app.add_option("--revision", words.revision, "read what was there at this revision")
+  app.add_flag("--local", words.local, "read the node's local state, which may be stale");
+  app.add_flag("--cluster", words.cluster, "query all members, not only the endpoints");
+  app.add_flag("--prefix", words.prefix, "treat KEY as a prefix");
+  app.add_flag("--keys-only", words.keys, "print keys without their values");
+  app.add_option("--revision", words.revision, "read the store as of this revision")
       ->type_name("N");
-  app.add_option("--since", words.since, "begin with what this revision did")->type_name("N");
-  app.add_option(
-         "--ttl", words.ttl, "the key or token goes after this time, or a lock without renewal")
+  app.add_option("--since", words.since, "start at this revision (inclusive)")->type_name("N");
+  app.add_option("--ttl",
+                 words.ttl,
+                 "time to live of the key or token, or of a lock that is not renewed (default for "
+                 "locks: 10s)")
       ->type_name("TIME");
-  app.add_option("--lease", words.lease, "the key goes with this lease")->type_name("ID");
-  app.add_option("--if-revision", words.if_revision, "write only if the key has this revision")
+  app.add_option("--lease", words.lease, "attach the key to this lease")->type_name("ID");
+  app.add_option("--if-revision",
+                 words.if_revision,
+                 "write only if the key was last modified at this revision")
       ->type_name("N");
-  app.add_flag("--if-absent", words.if_absent, "write only if there is no such key");
-  app.add_option("--w", words.watch, "look again and again, every 2s or as long as it says")
+  app.add_flag("--if-absent", words.if_absent, "write only if the key does not exist");
+  app.add_option("--w", words.watch, "repeat the command at this interval (default 2s)")
       ->type_name("TIME")
       ->expected(0, 1);
-  app.add_option("--role", words.roles, "make the user, with these roles")->type_name("ROLE,...");
-  app.add_option("--from", words.from, "the etcd whose keys are copied")
+  app.add_option("--role", words.roles, "also create the user, with these roles")
+      ->type_name("ROLE,...");
+  app.add_option("--from", words.from, "client addresses of the etcd cluster to copy from")
       ->type_name("HOST:PORT,...");
-  app.add_flag("--overwrite", words.overwrite, "delete what the store has, and etcd has not");
+  app.add_flag("--overwrite", words.overwrite, "delete keys that exist in graftd but not in etcd");
   app.add_flag(
       "--compact", words.compact, "check etcd: also compact, which affects all keys of the store");
   app.add_option("--vizor",
                  words.vizor,
-                 "tell this vizor (http://host:8090) what was asked and "
-                 "answered; it checks that all clients saw one order")
+                 "report requests and responses to this vizor (http://host:8090), which checks "
+                 "them for linearizability")
       ->type_name("URL");
 }
 
@@ -125,7 +131,7 @@ void refuse_misfits(const CLI::App& app, const std::string& verb) {
     const std::string flag(one.flag);
     if (one.flag != "w" && app.get_option("--" + flag)->count() > 0 &&
         std::ranges::find(one.verbs, verb) == one.verbs.end()) {
-      throw BadUsage("-" + flag + " means nothing to " + verb);
+      throw BadUsage("-" + flag + " does not apply to " + verb);
     }
   }
 }
@@ -144,7 +150,7 @@ constexpr std::string_view flag_of_check = "duration";
 void refuse_load_for_check(const CLI::App& app) {
   for (const FlagText& flag : bench_flags()) {
     if (flag.name != flag_of_check && app.get_option("--" + flag.name)->count() > 0) {
-      throw BadUsage("-" + flag.name + " means nothing to check");
+      throw BadUsage("-" + flag.name + " does not apply to check");
     }
   }
 }
@@ -186,7 +192,7 @@ std::optional<Duration> parse_ttl(const std::string& text) {
   const Duration time = parse_duration("-ttl", text);
   if (time < std::chrono::seconds(1)) {
     throw BadUsage("-ttl: " + text +
-                   " is less than 1s, which would end with each change of leader");
+                   " is less than 1s, so the lease could expire during any leader election");
   }
   return time;
 }
@@ -195,9 +201,9 @@ std::optional<Duration> parse_ttl(const std::string& text) {
 std::string parse_revision(const std::string& flag, const std::string& text) {
   const bool is_number = text.find_first_not_of("0123456789") == std::string::npos;
   if (!is_number || text == "0") {
-    throw BadUsage(flag + ": \"" + text +
-                   "\" is no revision; `graftd client -o json get KEY` tells "
-                   "that of a key");
+    throw BadUsage(
+        flag + ": \"" + text +
+        "\" is not a revision; `graftd client -o json get KEY` prints the revision of a key");
   }
   return text;
 }
@@ -207,8 +213,8 @@ CredentialWords parse_credentials(const Words& words) {
   require_certs_for("-vizor", words.vizor, words.credentials.certs);
   if (words.from.find("https://") != std::string::npos) {
     throw BadUsage(
-        "-from: etcd is asked without TLS; give an http:// address of it, or its snapshot to "
-        "`graftd restore`");
+        "-from: TLS connections to etcd are not supported; use an http:// address, or pass an etcd "
+        "snapshot to `graftd restore`");
   }
   return words.credentials;
 }
@@ -216,7 +222,7 @@ CredentialWords parse_credentials(const Words& words) {
 std::string parse_vizor(const std::string& url) {
   if (!url.empty() && !std::holds_alternative<HostPort>(read_endpoint(without_login(url)))) {
     throw BadUsage("-vizor: \"" + without_login(url) +
-                   "\" is no address of a vizor, as http://127.0.0.1:8090");
+                   "\" is not a vizor URL such as http://127.0.0.1:8090");
   }
   return url;
 }
@@ -262,12 +268,12 @@ ClientOptions parse_client_options(const std::vector<std::string>& typed,
   options.ttl = parse_ttl(words.ttl);
   options.lease = words.lease;
   if (options.ttl && !options.lease.empty()) {
-    throw BadUsage("-ttl makes a lease of its own, and -lease names another; leave out one");
+    throw BadUsage("-ttl and -lease cannot be combined: -ttl creates a new lease");
   }
   options.if_revision = parse_revision("-if-revision", words.if_revision);
   options.if_absent = words.if_absent;
   if (options.if_absent && !options.if_revision.empty()) {
-    throw BadUsage("-if-absent and -if-revision cannot both hold; leave out one");
+    throw BadUsage("-if-absent and -if-revision cannot be combined");
   }
   options.watch = parse_watch(words.watch);
   if (!words.from.empty()) {
@@ -281,7 +287,8 @@ ClientOptions parse_client_options(const std::vector<std::string>& typed,
   if (bench) {
     options.bench = read_bench_options(words.bench);
     if (options.bench.api == BenchApi::etcd && !options.vizor_url.empty()) {
-      throw BadUsage("-vizor: it watches graftd, not etcd; leave out one of -vizor and -api");
+      throw BadUsage(
+          "-vizor: cannot be combined with -api etcd; vizor checks only graftd's HTTP API");
     }
   }
   return options;

@@ -71,7 +71,7 @@ int tell_of_pattern(const ClientRun& run, const std::string& prefix) {
     return 0;
   }
   run.streams.err << "graftd client: no key begins with \"" << prefix
-                  << "\", which is no pattern here; this lists more: graftd client ls "
+                  << "\" (wildcards are not supported); try: graftd client ls "
                   << prefix.substr(0, wildcard) << "\n";
   return client_exit_negative;
 }
@@ -101,7 +101,7 @@ std::string bytes_in(const json::object& cell, std::string_view name) {
 
 int list_keys(ClientRun& run) {
   if (run.operands.size() > 1) {
-    throw BadUsage("ls takes the beginning of the keys that are wanted, or nothing: ls app/");
+    throw BadUsage("ls takes at most one key prefix: ls app/");
   }
   return list_range(
       run, run.operands.empty() ? "" : run.operands.front(), [&](const json::object& cell) {
@@ -155,7 +155,7 @@ int delete_prefix(ClientRun& run, const std::string& prefix) {
 
 int run_transaction(ClientRun& run) {
   if (run.operands.size() > 1 || (run.operands.empty() && !run.streams.in_brings_data)) {
-    throw BadUsage("txn takes a transaction from a file or the standard input: txn @change.json");
+    throw BadUsage("txn reads a transaction from a file or standard input: txn @change.json");
   }
   const std::string body = read_word(run, run.operands.empty() ? "-" : run.operands.front());
   const std::optional<HttpResponse> response =
@@ -167,7 +167,7 @@ int run_transaction(ClientRun& run) {
     return refuse(run, *response);
   }
   run.streams.out << response->body;
-  return response->body.starts_with("{\"held\":true") ? 0 : client_exit_negative;
+  return response->body.starts_with("{\"succeeded\":true") ? 0 : client_exit_negative;
 }
 
 int compact_history(ClientRun& run) {
@@ -175,7 +175,7 @@ int compact_history(ClientRun& run) {
   const bool is_number = !words.empty() && !words.front().empty() &&
                          words.front().find_first_not_of("0123456789") == std::string::npos;
   if (words.size() > 1 || (!words.empty() && !is_number)) {
-    throw BadUsage("compact takes the oldest revision that is kept, or nothing: compact 4711");
+    throw BadUsage("compact takes at most one argument, the oldest revision to keep: compact 4711");
   }
   return report_write(run,
                       run.caller.ask("POST",

@@ -130,7 +130,7 @@ int save(ClientRun& run, const std::string& path) {
     }
     said += "\n  " + (flaw ? to_string(endpoint) + ": " + *flaw : saying_of(endpoint, result));
   }
-  run.streams.err << "graftd client: no backup was made:" << said << "\n";
+  run.streams.err << "graftd client: backup failed:" << said << "\n";
   return client_exit_unreachable;
 }
 

@@ -37,7 +37,7 @@ EndpointStatus status_in(const HostPort& endpoint, const HttpResult& result) {
   boost::system::error_code failure;
   asked.status = boost::json::parse(result->body, failure);
   if (failure || !asked.status.is_object()) {
-    asked.silence = asked.endpoint + ": the answer is no JSON";
+    asked.silence = asked.endpoint + ": the response is not JSON";
   }
   return asked;
 }
@@ -55,17 +55,17 @@ void ask_statuses(ClientRun& run,
 // What a person would want to know first; empty when all is well.
 std::string trouble_of(const EndpointStatus& asked) {
   if (!asked.silence.empty()) {
-    return "no answer";
+    return "no response";
   }
   if (cell(asked.status, "member") == "no") {
     return "not in the cluster";
   }
   if (cell(asked.status, "leader") == "-") {
-    return "hears no leader";
+    return "no leader";
   }
   if (const std::string space = cell(asked.status, "disk_space");
       space == "low" || space == "none") {
-    return "disk full: no writes";
+    return "disk full: writes rejected";
   }
   return cell(asked.status, "caught_up") == "no" ? catching_up : "";
 }
@@ -78,11 +78,12 @@ bool is_in_trouble(const EndpointStatus& asked) {
 
 std::string status_table(const Streams& streams, const std::vector<EndpointStatus>& all) {
   std::vector<Row> rows = {
-      {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "LAST", "KEYS", "TROUBLE"}};
+      {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "LAST", "KEYS", "PROBLEM"}};
   std::vector<std::optional<Colour>> colours = {Colour::grey};
   for (const EndpointStatus& asked : all) {
     Row row = {asked.endpoint};
-    for (const char* name : {"id", "role", "term", "leader", "commit", "applied", "last", "keys"}) {
+    for (const char* name :
+         {"id", "role", "term", "leader", "commit_index", "applied_index", "last_index", "keys"}) {
       row.push_back(cell(asked.status, name));
     }
     row.push_back(trouble_of(asked));
@@ -127,11 +128,10 @@ std::string foreigners(const std::vector<EndpointStatus>& all) {
   for (const auto& [cluster, endpoints] : clusters) {
     sentence += "\n  cluster " + cluster + ": " + endpoints;
   }
-  return clusters.size() < 2
-             ? ""
-             : "these endpoints belong to different clusters, which do not share their keys; give "
-               "-endpoints those of one:" +
-                   sentence;
+  return clusters.size() < 2 ? ""
+                             : "these endpoints belong to different clusters, which do not share "
+                               "their keys; list only one cluster in -endpoints:" +
+                                   sentence;
 }
 
 // What happened last, below the table. Nearly always all nodes have one vizor, and it one answer.
@@ -195,7 +195,7 @@ void ask_other_members(ClientRun& run,
                        const boost::json::array& members,
                        std::vector<EndpointStatus>& all) {
   if (members.empty()) {
-    run.streams.err << "graftd client: nobody says who the other members are\n";
+    run.streams.err << "graftd client: no endpoint returned the member list\n";
   }
   std::vector<HostPort> others;
   std::vector<EndpointStatus> unknown;
@@ -208,7 +208,7 @@ void ask_other_members(ClientRun& run,
     if (const auto* endpoint = std::get_if<HostPort>(&address)) {
       others.push_back(*endpoint);
     } else {
-      unknown.push_back({.endpoint = id, .silence = id + ": nobody knows its HTTP address yet"});
+      unknown.push_back({.endpoint = id, .silence = id + ": its HTTP address is not known yet"});
     }
   }
   ask_statuses(run, others, all);
@@ -225,17 +225,16 @@ std::string missing_members(const boost::json::array& members,
     }
   }
   return missing.empty() ? ""
-                         : "the leader does not hear " + missing + "; -cluster shows all members";
+                         : "the leader cannot reach " + missing + "; -cluster shows all members";
 }
 
 }  // namespace
 
 int show_status(ClientRun& run) {
-  expect_operands(
-      run,
-      0,
-      "status takes no operands; -endpoints says which nodes, -cluster asks all, and -w=5s looks "
-      "again every 5 seconds");
+  expect_operands(run,
+                  0,
+                  "status takes no operands; -endpoints selects the nodes, -cluster queries all "
+                  "members, and -w=5s repeats every 5 seconds");
   std::vector<EndpointStatus> all;
   ask_statuses(run, run.caller.endpoints(), all);
   const boost::json::array members = members_of_leader(run, all);

@@ -33,7 +33,7 @@ std::string users_text(const boost::json::value& body) {
 }
 
 std::string roles_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"ROLE", "MAY"}};
+  std::vector<Row> rows = {{"ROLE", "PERMISSIONS"}};
   for (const boost::json::value& role : body.at("roles").as_array()) {
     rows.push_back({cell(role, "name"), rights_text(role)});
   }
@@ -41,12 +41,12 @@ std::string roles_text(const boost::json::value& body) {
 }
 
 std::string tokens_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"ID", "USER", "LOGIN", "ENDS"}};
+  std::vector<Row> rows = {{"ID", "USER", "LOGIN", "EXPIRES"}};
   for (const boost::json::value& token : body.at("tokens").as_array()) {
     rows.push_back({cell(token, "id"),
                     cell(token, "user"),
-                    token.at("of_login").as_bool() ? "yes" : "no",
-                    cell(token, "ends")});
+                    token.at("from_login").as_bool() ? "yes" : "no",
+                    cell(token, "expires_at")});
   }
   return table(rows);
 }
@@ -88,11 +88,12 @@ boost::json::object rights_form(std::span<const std::string> words) {
     } else if (word == "observe" || word == "chaos" || word == "admin") {
       rights.emplace_back(word);
     } else {
-      throw BadUsage("\"" + word +
-                     "\" is no right; there are read=PREFIX, write=PREFIX, observe, chaos, admin");
+      throw BadUsage(
+          "\"" + word +
+          "\" is not a permission; use one of read=PREFIX, write=PREFIX, observe, chaos, admin");
     }
   }
-  return {{"read", read}, {"write", write}, {"rights", rights}};
+  return {{"read", read}, {"write", write}, {"permissions", rights}};
 }
 
 int set_named(ClientRun& run, const std::string& folder, const boost::json::object& form) {
@@ -166,28 +167,29 @@ Manual removal_manual(const char* summary) {
 std::string rights_text(const boost::json::value& told) {
   const bool has_ranges = !told.at("ranges").as_array().empty();
   return or_dash(marked_words(told.at("read"), "read=") + marked_words(told.at("write"), "write=") +
-                 marked_words(told.at("rights")) + (has_ranges ? " (more with -o json)" : ""));
+                 marked_words(told.at("permissions")) + (has_ranges ? " (more with -o json)" : ""));
 }
 
 ClientVerb user_verb() {
   return {{.name = "user",
            .aliases = {"users"},
            .operands = "[COMMAND]",
-           .summary = "people and programs, and their roles",
-           .text = "A user is known by a certificate with that name, by a token, or by a password.",
+           .summary = "manage users and their roles",
+           .text = "A user authenticates with a client certificate issued to that name, a token or "
+                   "a password.",
            .examples = "graftd client user set ann shop observe\n"
                        "graftd client user password ann",
-           .commands = {{.name = "list", .summary = "all of them"},
+           .commands = {{.name = "list", .summary = "list users"},
                         {.name = "set",
                          .operands = "NAME [ROLE...]",
-                         .summary = "make one, or give it these roles and no others",
+                         .summary = "create a user, or replace the user's roles",
                          .changes = true},
                         {.name = "password",
                          .aliases = {"passwd"},
                          .operands = "NAME",
-                         .summary = "ask for a new one, and end the logins of the old",
+                         .summary = "set a new password and revoke the user's logins",
                          .changes = true},
-                        removal_manual("with all its tokens")}},
+                        removal_manual("delete a user and the user's tokens")}},
           manage_users};
 }
 
@@ -195,43 +197,43 @@ ClientVerb role_verb() {
   return {{.name = "role",
            .aliases = {"roles"},
            .operands = "[COMMAND]",
-           .summary = "what users may do",
-           .text = "Rights are read=PREFIX; write=PREFIX, which reads too; observe, for status and "
-                   "metrics; chaos, for faults; and admin, for everything. An empty PREFIX means "
-                   "all keys. The roles observe, chaos and admin are built in.",
+           .summary = "manage roles and their permissions",
+           .text = "The permissions are read=PREFIX, write=PREFIX (includes read), observe (status "
+                   "and metrics), chaos (fault injection) and admin (everything). An empty PREFIX "
+                   "matches all keys. The roles observe, chaos and admin are built in.",
            .examples = "graftd client role set shop write=shop/ read=config/",
-           .commands = {{.name = "list", .summary = "all of them"},
+           .commands = {{.name = "list", .summary = "list roles"},
                         {.name = "set",
-                         .operands = "NAME [RIGHT...]",
-                         .summary = "make one, or give it these rights and no others",
+                         .operands = "NAME [PERMISSION...]",
+                         .summary = "create a role, or replace its permissions",
                          .changes = true},
-                        removal_manual("also from those who have it")}},
+                        removal_manual("delete a role and remove it from all users")}},
           manage_roles};
 }
 
 ClientVerb token_verb() {
-  return {
-      {.name = "token",
-       .aliases = {"tokens"},
-       .operands = "[COMMAND]",
-       .summary = "secrets by which programs are known as a user",
-       .text = "A token is printed once; the cluster keeps only a hash. The first user with the "
-               "role admin closes the cluster: from then on strangers are refused.",
-       .flags = flags_of_verb("token"),
-       .examples = "graftd client -certs certs/admin token new admin -role admin\n"
-                   "graftd client -certs certs/admin token new till -role shop -ttl 720h",
-       .commands = {{.name = "list", .summary = "all of them, without their secrets"},
-                    {.name = "new",
-                     .aliases = {"create"},
-                     .operands = "USER",
-                     .summary = "make one and print it; with -role the user too",
-                     .changes = true},
-                    {.name = "revoke",
-                     .aliases = {"remove", "delete"},
-                     .operands = "ID",
-                     .summary = "now, with the watches that it has open",
-                     .changes = true}}},
-      manage_tokens};
+  return {{.name = "token",
+           .aliases = {"tokens"},
+           .operands = "[COMMAND]",
+           .summary = "manage authentication tokens",
+           .text = "A token is printed only once; the cluster stores only its hash. Creating the "
+                   "first user with the admin role enables authentication: unauthenticated "
+                   "requests are then rejected.",
+           .flags = flags_of_verb("token"),
+           .examples = "graftd client -certs certs/admin token new admin -role admin\n"
+                       "graftd client -certs certs/admin token new till -role shop -ttl 720h",
+           .commands = {{.name = "list", .summary = "list tokens, without their secrets"},
+                        {.name = "new",
+                         .aliases = {"create"},
+                         .operands = "USER",
+                         .summary = "create a token and print it; -role also creates the user",
+                         .changes = true},
+                        {.name = "revoke",
+                         .aliases = {"remove", "delete"},
+                         .operands = "ID",
+                         .summary = "revoke a token and close its watches",
+                         .changes = true}}},
+          manage_tokens};
 }
 
 }  // namespace graftd

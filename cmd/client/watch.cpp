@@ -54,7 +54,7 @@ class Watcher {
         heard = heard_now_ ? Clock::now() : heard;
       }
       if (Clock::now() - heard > run_.options.timeout) {
-        run_.streams.err << "graftd client: nobody can be watched:" << said << "\n";
+        run_.streams.err << "graftd client: watch failed on every endpoint:" << said << "\n";
         return client_exit_unreachable;
       }
       std::this_thread::sleep_for(pause_between_rounds);
@@ -67,8 +67,8 @@ class Watcher {
   HttpResult follow(const HostPort& endpoint) {
     HttpRequest request;
     request.method = "GET";
-    request.target = "/v1/watch?" + range_ + "&mark=" + std::string(mark) +
-                     (next_.empty() ? "" : "&since=" + next_);
+    request.target = "/v1/watch?" + range_ + "&progress_interval=" + std::string(mark) +
+                     (next_.empty() ? "" : "&start_revision=" + next_);
     request.headers.emplace_back("Accept", "application/x-ndjson");
     std::string rest;  // of a line that is not whole yet
     return connection_to_node(endpoint, connect_timeout)
@@ -133,8 +133,8 @@ class Watcher {
                                    {"GRAFTD_REVISION", std::to_string(revision)}}},
                     value);
     if (exit_code != 0) {
-      run_.streams.err << "graftd client: " << command_.front() << " ended with " << exit_code
-                       << " after a change of " << key << "; going on\n";
+      run_.streams.err << "graftd client: " << command_.front() << " exited with code " << exit_code
+                       << " after a change to " << key << "; continuing\n";
     }
   }
 
@@ -150,7 +150,7 @@ class Watcher {
 
 int watch_keys(ClientRun& run) {
   if (run.operands.empty()) {
-    throw BadUsage("watch takes a key, or with -prefix the beginning of keys: watch app/config");
+    throw BadUsage("watch takes a key, or a key prefix with -prefix: watch app/config");
   }
   return Watcher(run).watch();
 }

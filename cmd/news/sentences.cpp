@@ -64,7 +64,7 @@ std::string loss_of_leadership(std::string_view why) {
        "it heard no majority of the voters for an election timeout; are the others up, and does "
        "the "
        "network let them through?"},
-      {"disk-stalled", "its disk took longer for a write than -disk-stall allows"},
+      {"disk-stalled", "its disk took longer for a write than -disk-stall-timeout allows"},
       {"removed", "it was removed from the cluster"},
       {"message", "another server has begun a newer term"},
       {"forgot", "its directory had lost what it promised earlier"},

@@ -22,8 +22,8 @@ std::string choose_address(NodeOptions& options) {
   const std::vector<std::string> own = reachable_addresses();
   if (own.empty()) {
     options.warnings.emplace_back(
-        "no address but loopback was found: only nodes on this machine can reach this one; "
-        "-raddr says another");
+        "this machine has only a loopback address, so only local nodes can reach this node; set "
+        "-raddr to advertise another address");
     return "127.0.0.1";
   }
   std::string chosen = own.front();
@@ -32,8 +32,8 @@ std::string choose_address(NodeOptions& options) {
       chosen = ipv4_address_towards(options.join.front()).value_or(chosen);
     }
     options.warnings.push_back("this machine has " + std::to_string(own.size()) +
-                               " addresses, and peers are told to reach it at " + chosen +
-                               "; -raddr says another");
+                               " addresses; advertising " + chosen +
+                               " to peers (set -raddr to choose another)");
   }
   return chosen;
 }
@@ -65,8 +65,9 @@ void set_addresses(const std::string* http, const std::string* raft, NodeOptions
       options.raft_advertised.host = choose_address(options);
     }
     if (is_unspecified(options.raft_advertised.host)) {
-      throw BadUsage("-raddr: " + *raft +
-                     " tells peers nothing; give the address or name they reach this node by");
+      throw BadUsage(
+          "-raddr: " + *raft +
+          " cannot be advertised; use an address or name at which peers can reach this node");
     }
   } else {
     options.raft_advertised = {choose_address(options), raft_port_default};
@@ -83,7 +84,7 @@ void set_addresses(const std::string* http, const std::string* raft, NodeOptions
   }
   if (options.http_listen.port == options.raft_listen.port) {
     throw BadUsage("-haddr and -raddr both use port " + std::to_string(options.raft_listen.port) +
-                   "; HTTP and peers need one each");
+                   "; the client and peer addresses need different ports");
   }
 }
 

@@ -60,7 +60,7 @@ Finding judge_file(const std::string& path) {
   if (!can_write) {
     return {Grade::error,
             "cannot write events to " + path + ": " + std::generic_category().message(errno) +
-                "; give another file with -events"};
+                "; choose another file with -events"};
   }
   return {Grade::ok, "events can be written to " + path};
 }
@@ -74,13 +74,12 @@ Finding judge_vizor(const std::string& url) {
   if (!answer) {
     return {Grade::warning,
             "-vizor: " + answer.error().message +
-                "; until a vizor runs there, no page shows this "
-                "node"};
+                "; this node will not appear in the web UI until vizor runs there"};
   }
   if (answer->status == 401 || answer->status == 403) {
     return {Grade::warning, "-vizor: " + std::string(vizor_wants_token)};
   }
-  return {Grade::ok, without_login(url) + " answers"};
+  return {Grade::ok, without_login(url) + " is reachable"};
 }
 
 constexpr std::array<std::string_view, 3> grades = {"ok", "warning", "error"};
@@ -109,15 +108,15 @@ Findings check_clock() {
   timex facts{};
   const int state = adjtimex(&facts);
   if (state == -1) {
-    return {{Grade::warning, "the kernel does not tell whether the clock is synchronised"}};
+    return {{Grade::warning, "the kernel does not report whether the clock is synchronized"}};
   }
   if (state == TIME_ERROR || (facts.status & STA_UNSYNC) != 0 ||
       facts.maxerror > clock_error_us_max) {
     return {{Grade::warning,
-             "nothing keeps the clock right; no data depends on it, but times in logs and on the "
-             "page do: install chrony or systemd-timesyncd"}};
+             "the clock is not synchronized; data is not at risk, but timestamps in logs and the "
+             "web UI may be wrong: install chrony or systemd-timesyncd"}};
   }
-  return {{Grade::ok, "the clock is synchronised"}};
+  return {{Grade::ok, "the clock is synchronized"}};
 }
 
 Findings check_certificates(const NodeOptions& options) {
@@ -135,16 +134,17 @@ Findings check_certificates(const NodeOptions& options) {
   Findings findings = {
       end.empty()
           ? Finding{Grade::ok,
-                    "tls.crt is that of " + own.holder.name + " until " + day_of(own.end)}
-          : Finding{Grade::warning, "tls.crt " + end + "; `graftd cert renew` makes a new one"}};
+                    "tls.crt is valid for " + own.holder.name + " until " + day_of(own.end)}
+          : Finding{Grade::warning, "tls.crt " + end + "; renew it with `graftd cert renew`"}};
   const std::string& host = options.http_advertised.host;
   const std::string wildcard = "*" + host.substr(std::min(host.find('.'), host.size()));
   if (std::ranges::none_of(own.holder.hosts,
                            [&](const auto& it) { return it == host || it == wildcard; })) {
-    findings.push_back({Grade::warning,
-                        "tls.crt does not name " + host +
-                            ", so clients that call it there refuse it; make one for " +
-                            own.holder.name + "=" + host});
+    findings.push_back(
+        {Grade::warning,
+         "tls.crt is not valid for " + host +
+             ", so clients that connect to that address will reject it; create a certificate for " +
+             own.holder.name + "=" + host});
   }
   return findings;
 }
@@ -156,7 +156,7 @@ Findings check_files(const NodeOptions& options) {
   if (http.connections_max < HttpServerOptions().connections_max) {
     return {{Grade::warning, few_connections_sentence(http, with_files.files_max)}};
   }
-  return {{Grade::ok, "a process can open " + std::to_string(with_files.files_max) + " files"}};
+  return {{Grade::ok, "the open file limit is " + std::to_string(with_files.files_max)}};
 }
 
 Findings check_events(const NodeOptions& options) {

@@ -84,14 +84,14 @@ std::string refusal_of(const NodeOptions& options) {
 Finding judge_space(const std::string& directory, std::uint64_t reserve_bytes) {
   const std::uint64_t left = free_bytes_of(directory);
   if (left == std::numeric_limits<std::uint64_t>::max()) {
-    return {Grade::ok, "the file system does not tell how much space there is"};
+    return {Grade::ok, "the file system does not report its free space"};
   }
   const std::string mebibytes = std::to_string(left >> 20) + " MiB";
   if (left < 2 * reserve_bytes) {
     return {left < reserve_bytes ? Grade::error : Grade::warning,
-            "the disk has only " + mebibytes + " left, and this node takes no writes below " +
+            "the disk has only " + mebibytes + " free, and this node rejects writes below " +
                 std::to_string(reserve_bytes >> 20) +
-                " MiB; free some space, or give a smaller -disk-reserve"};
+                " MiB; free some space, or lower -disk-reserve"};
   }
   return {Grade::ok, mebibytes + " are free"};
 }
@@ -123,7 +123,7 @@ std::string foreign_files_sentence(const std::string& directory) {
   }
   std::ranges::sort(names);
   const std::size_t named = std::min(names.size(), named_max);
-  std::string text = directory + " holds no node yet, but other files: ";
+  std::string text = directory + " has no node data yet, but contains other files: ";
   for (std::size_t i = 0; i < named; ++i) {
     text += (i == 0 ? "" : ", ") + names[i];
   }
@@ -131,7 +131,7 @@ std::string foreign_files_sentence(const std::string& directory) {
     text += " and " + std::string(names.size() == counted_max ? "at least " : "") +
             std::to_string(names.size() - named) + " more";
   }
-  return text + "; is it the right directory? The node leaves them as they are";
+  return text + "; is it the right directory? The node will not modify them";
 }
 
 Findings check_directory(const NodeOptions& options) {
@@ -140,17 +140,17 @@ Findings check_directory(const NodeOptions& options) {
   std::error_code ignored;
   const bool is_there = files::exists(path, ignored);
   if (!files::is_directory(existing, ignored)) {
-    return {{Grade::error, existing + " is no directory; give another path"}};
+    return {{Grade::error, existing + " is not a directory; choose another path"}};
   }
   if (access(existing.c_str(), R_OK | W_OK | X_OK) != 0) {
     return {{Grade::error,
-             "user " + std::to_string(geteuid()) + " may not " +
-                 (is_there ? "use " + path : "make " + path + " in " + existing) + ": " +
+             "user " + std::to_string(geteuid()) + " cannot " +
+                 (is_there ? "use " + path : "create " + path + " in " + existing) + ": " +
                  std::generic_category().message(errno) +
-                 "; run this as the user that the node will have, or change the owner"}};
+                 "; run the check as the user that will run the node, or change the owner"}};
   }
   if (is_there && is_in_use(path)) {
-    return {{Grade::error, "another process uses " + path + "; is this node running already?"}};
+    return {{Grade::error, "another process is using " + path + "; is this node already running?"}};
   }
   if (const std::string refusal = is_there ? refusal_of(options) : ""; !refusal.empty()) {
     return {{Grade::error, refusal}};
@@ -158,8 +158,8 @@ Findings check_directory(const NodeOptions& options) {
   if (const std::string foreign = foreign_files_sentence(path); !foreign.empty()) {
     return {{Grade::warning, foreign}, judge_space(existing, options.core.disk_reserve)};
   }
-  const char* state = !is_there                                    ? " will be made"
-                      : files::exists(path + "/identity", ignored) ? " holds a node"
+  const char* state = !is_there                                    ? " will be created"
+                      : files::exists(path + "/identity", ignored) ? " contains a node's data"
                                                                    : " can be used";
   return {{Grade::ok, path + state}, judge_space(existing, options.core.disk_reserve)};
 }
@@ -190,20 +190,18 @@ Finding judge_syncs(std::vector<Duration> syncs, Duration election_timeout) {
   std::ranges::sort(syncs);
   const Duration half = syncs[syncs.size() / 2];
   const Duration slowest = syncs.back();
-  const std::string measure = "half of " + std::to_string(syncs.size()) + " syncs took up to " +
-                              milliseconds_with_tenths(half) + ", the slowest " +
+  const std::string measure = "fsync latency over " + std::to_string(syncs.size()) +
+                              " writes: p50 " + milliseconds_with_tenths(half) + ", max " +
                               milliseconds_with_tenths(slowest);
   if (half > election_timeout / 2) {
     return {Grade::error,
             measure +
-                ": too slow for a leader; give a directory on another disk, or raise "
-                "-election-timeout to ten times that"};
+                "; too slow for a leader: use a faster disk, or raise -election-timeout to ten "
+                "times this latency"};
   }
   if (half > good_sync || slowest > election_timeout / 2) {
     return {Grade::warning,
-            measure +
-                "; each write waits for one, so a local SSD that nobody else loads would be "
-                "better"};
+            measure + "; every write waits for an fsync, so a dedicated local SSD is recommended"};
   }
   return {Grade::ok, measure};
 }

@@ -48,33 +48,32 @@ Finding judge_address(const std::string& flag, const HostPort& told, const NodeO
   const auto found = look_up(told.host, told.port, look_up_time_max);
   if (!found) {
     return {Grade::error,
-            flag + ": others are told " + address + ", which leads nowhere: " +
-                found.error().message + "; give an address, or a name that all of them know"};
+            flag + ": the advertised address " + address +
+                " cannot be resolved: " + found.error().message +
+                "; use an IP address, or a name that all nodes can resolve"};
   }
   if (is_this_machine(told.host)) {
     return names_another_machine(options)
                ? Finding{Grade::error,
-                         flag + ": others are told " + address +
-                             ", by which each machine reaches only itself; give an address that "
-                             "leads here from the others"}
+                         flag + ": the advertised address " + address +
+                             " is a loopback address; use one that the other machines can reach"}
                : Finding{Grade::ok,
-                         "others on this machine reach it at " + address +
-                             ", those on other machines do not"};
+                         "advertised address " + address + " is reachable from this machine only"};
   }
   if (!leads_here(told)) {
     return {Grade::warning,
-            flag + ": others are told " + address +
-                ", which is no address of this machine; that is right only if something passes "
-                "connections on from there"};
+            flag + ": the advertised address " + address +
+                " does not belong to this machine; this works only if connections are forwarded "
+                "from it, as with NAT"};
   }
-  return {Grade::ok, "others reach it at " + address};
+  return {Grade::ok, "the advertised address is " + address};
 }
 
 Finding judge_port(const std::string& flag, const HostPort& place) {
   const std::string address = to_string(place);
   const auto found = look_up(place.host, place.port, look_up_time_max);
   if (!found) {
-    return {Grade::error, flag + ": " + address + " leads nowhere: " + found.error().message};
+    return {Grade::error, flag + ": " + address + " cannot be resolved: " + found.error().message};
   }
   const addrinfo& first = **found;
   const int descriptor = socket(first.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -86,11 +85,11 @@ Finding judge_port(const std::string& flag, const HostPort& place) {
     return {Grade::ok, address + " is free"};
   }
   const std::string advice =
-      error == EADDRINUSE ? "`ss -ltnp` shows who listens there; stop it, or give another port"
-      : error == EACCES   ? "ports below 1024 need the right to it; give another one"
-                          : "give an address of this machine, or 0.0.0.0 for all of them";
+      error == EADDRINUSE ? "find the process with `ss -ltnp` and stop it, or choose another port"
+      : error == EACCES   ? "ports below 1024 require privileges; choose another port"
+                          : "use an address of this machine, or 0.0.0.0 for all interfaces";
   return {Grade::error,
-          flag + ": cannot listen at " + address + ": " + std::generic_category().message(error) +
+          flag + ": cannot listen on " + address + ": " + std::generic_category().message(error) +
               "; " + advice};
 }
 
@@ -120,26 +119,28 @@ Finding judge_member(const HostPort& endpoint) {
   const auto answer = connection.call({.method = "GET", .target = "/v1/status"}, answer_time_max);
   const Duration answered = wall_clock();
   const std::string who = to_string(endpoint);
-  if (answer ? is_of_node(*answer) && answer->status / 100 == 4 : answer.error().lasts) {
+  if (answer ? is_of_node(*answer) && answer->status >= 400 : answer.error().lasts) {
     return {Grade::error, saying_of(endpoint, answer)};
   }
   if (!answer) {
-    return {Grade::warning, answer.error().message + "; it has to run when this node starts"};
+    return {Grade::warning,
+            answer.error().message + "; that member must be running when this node starts"};
   }
   boost::system::error_code error;
   const boost::json::value status = boost::json::parse(answer->body, error);
   if (answer->status != 200 || !is_of_node(*answer) || error || !status.is_object()) {
-    return {Grade::error, who + " is no graftd node; give the HTTP address of a member"};
+    return {Grade::error,
+            who + " is not a graftd node; use the client address (-haddr) of a member"};
   }
   const auto ahead = clock_ahead(status.get_object(), asked, answered);
   if (ahead && std::chrono::abs(*ahead) > clock_difference_max) {
     return {Grade::warning,
-            who + " answers, but its clock is " + short_text(std::chrono::abs(*ahead)) +
+            who + " is reachable, but its clock is " + short_text(std::chrono::abs(*ahead)) +
                 (ahead->count() > 0 ? " ahead of" : " behind") +
-                " this one; let chrony or systemd-timesyncd keep both"};
+                " the local clock; synchronize both with chrony or systemd-timesyncd"};
   }
   return {Grade::ok,
-          who + " answers" +
+          who + " is reachable" +
               (ahead ? ", and its clock differs by less than " +
                            short_text(std::chrono::abs(*ahead) + std::chrono::milliseconds(1))
                      : "")};
@@ -170,17 +171,16 @@ std::optional<Finding> judge_place(const boost::json::value& member, const NodeO
   const bool runs = reachable != nullptr && reachable->is_bool() && reachable->get_bool();
   if (id == options.id.text && runs) {
     return Finding{Grade::error,
-                   "-id: there is a member " + id + " already, and it runs at " + address +
-                       "; give this node another name, or stop that one first if this one takes "
-                       "its place"};
+                   "-id: member " + id + " is already running at " + address +
+                       "; choose another name, or stop that member first if this node replaces it"};
   }
   if (id == options.id.text) {
-    return Finding{Grade::ok, "this node takes the place of member " + id + ", which is not heard"};
+    return Finding{Grade::ok, "this node will replace member " + id + ", which is unreachable"};
   }
   if (address == to_string(options.raft_advertised)) {
     return Finding{Grade::error,
                    "-raddr: " + address + " is the address of member " + id +
-                       "; give another one, or remove that member first"};
+                       "; choose another address, or remove that member first"};
   }
   return std::nullopt;
 }
@@ -229,7 +229,8 @@ Findings check_members(const NodeOptions& options) {
     is_reached = is_reached || findings.back().grade == Grade::ok;
   }
   if (!options.join.empty() && !is_reached) {
-    findings.push_back({Grade::error, "nobody of -join answers, so there is no cluster to join"});
+    findings.push_back(
+        {Grade::error, "no -join address passed the check, so this node may be unable to join"});
   }
   std::error_code ignored;
   const bool is_member = std::filesystem::exists(options.data_directory + "/identity", ignored);

@@ -189,8 +189,8 @@ std::optional<SpaceLeft> SpaceWatch::look(bool refused) {
   looked_ = now;
   if (has_log_ && !holds_log(path_)) {
     stop_on_failed_write(path_,
-                         std::runtime_error("the log was deleted while this node ran, so nothing "
-                                            "that it writes would be there after a stop"));
+                         std::runtime_error("the log was deleted while this node was running, so "
+                                            "new writes would be lost at the next restart"));
   }
   const std::uint64_t free_bytes = free_bytes_of(path_);
   const DiskSpace space = judge(refused, free_bytes);

@@ -10,65 +10,72 @@ namespace {
 constexpr std::array<NodeFlag, 21> flags = {{
     {"config",
      "FILE",
-     "a file with more flags, one a line without dashes: name = value; what the command line or "
-     "the environment says counts more"},
-    {"data-dir", "DIR", "the same as <data-dir>, which counts more"},
-    {"id", "NAME", "name of this node, unique in its cluster; it is kept in the data directory"},
+     "read flags from FILE, one name = value per line, without dashes; the command line and the "
+     "environment take precedence"},
+    {"data-dir", "DIR", "the data directory; the DATA-DIR argument takes precedence"},
+    {"id", "NAME", "name of this node, unique in its cluster and stored in the data directory"},
     {"haddr",
      "HOST:PORT",
-     "where HTTP is served (default 127.0.0.1:11000; with -certs or -insecure that port of all "
-     "addresses)"},
+     "client address, for HTTP and gRPC (default 127.0.0.1:11000; with -certs or -insecure, port "
+     "11000 on all interfaces)"},
     {"http-threads",
      "N",
-     "threads that serve HTTP beside the replica's, 0 to 64 (default: a quarter of the cores, at "
-     "most 4)"},
+     "threads that serve HTTP in addition to the main thread, 0 to 64 (default: a quarter of the "
+     "cores, at most 4)"},
     {"raddr",
      "HOST:PORT",
-     "where peers reach this node (default 127.0.0.1:12000; with -certs or -insecure that port at "
-     "the IPv4 address that leads to -join, or at the first)"},
+     "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
+     "-insecure, port 12000 at the local IPv4 address with a route to -join, or else the first "
+     "one)"},
     {"join",
      "HOST:PORT,...",
-     "HTTP addresses of members: join their cluster; without it a new one is founded"},
+     "join the cluster of the members at these client addresses (default: bootstrap a new "
+     "cluster)"},
     {"peers",
      "HOST:PORT,...",
-     "HTTP addresses of all first members, this one too, the same on every node: one of them "
-     "founds the cluster, the others join"},
+     "client addresses of all initial members, including this one, identical on every node; one "
+     "bootstraps the cluster and the others join it"},
     {"certs",
      "DIR",
-     "speak TLS on both ports, with this node's folder of `graftd cert new`; with -insecure also "
-     "serve and call those who speak none"},
-    {"join-timeout", "TIME", "how long to try to become a member (default 20s)"},
+     "enable TLS on both ports, using this node's directory from `graftd cert new`; with "
+     "-insecure, also allow plaintext connections in both directions"},
+    {"join-timeout", "TIME", "how long to keep trying to join a cluster (default 20s)"},
     {"vizor",
      "URL",
-     "send events to this vizor: http://host:8090, or https://NAME:TOKEN@host:8090"},
+     "send events to vizor (the web UI) at http://host:8090 or https://NAME:TOKEN@host:8090"},
     {"events",
      "FILE",
-     "write events to this file, or to standard output: -; SIGHUP opens the file anew (default: no "
-     "events are written)"},
+     "write events to FILE, or to standard output if FILE is -; SIGHUP reopens the file (default: "
+     "no events are written)"},
     {"trace",
      "off|core|full",
-     "events told where they were asked for: off, core or full (default core)"},
+     "which events go to -events and -vizor: off, core, or full, which includes every Raft message "
+     "(default core)"},
     {"preset",
      "normal|slow-motion",
-     "normal, or slow-motion for teaching: 5 to 10 s timers, full trace"},
+     "normal, or slow-motion for teaching: elections after 5 to 10 s, and -trace full"},
     {"election-timeout",
      "TIME",
-     "an election starts after 1 to 2 times this without a leader (default 500ms)"},
-    {"heartbeat", "TIME", "how often a leader is heard (default 100ms)"},
-    {"drop-dead-after",
+     "start an election after 1 to 2 times TIME without contact with a leader (default 500ms)"},
+    {"heartbeat", "TIME", "interval between the leader's heartbeats (default 100ms)"},
+    {"remove-unreachable-after",
      "TIME",
-     "remove a voter that has not been heard for so long, when the others are a majority without "
+     "remove a voter that has been unreachable for TIME, if the other voters form a quorum without "
      "it (default: never)"},
-    {"disk-stall", "TIME", "a leader whose disk takes longer gives up (default 1.5s)"},
+    {"disk-stall-timeout",
+     "TIME",
+     "step down as leader if a disk write takes longer than TIME and a quorum of the other members "
+     "is faster (default 1.5s)"},
     {"snapshot-interval",
      "TIME",
-     "how often to look whether a snapshot is worth while (default 2m)"},
+     "how often to check whether -snapshot-threshold has been reached (default 2m)"},
     {"log-level",
      "trace|debug|info|warn|error",
-     "what is told on standard error: trace, debug, info, warn or error (default info)"},
+     "minimum level of the log on standard error: trace, debug, info, warn or error (default "
+     "info)"},
     {"log-format",
      "text|json",
-     "text, or json: an object a line with time, level, node and msg (default text)"},
+     "text, or json for one object per line with time, level, node and msg (default text)"},
 }};
 
 constexpr const char* examples =
@@ -78,40 +85,42 @@ constexpr const char* examples =
     "    -join 127.0.0.1:11000 /tmp/node2";
 
 constexpr std::string_view no_memory =
-    "every node keeps its data in a directory: graftd node -id node0 ~/node0";
+    "there is no in-memory mode; every node needs a data directory: graftd node -id node0 ~/node0";
 constexpr std::string_view by_peers =
-    "-peers names all first members, the same on each, and one of them founds the cluster";
+    "list all initial members in -peers, identically on every node; one of them bootstraps the "
+    "cluster";
 constexpr std::string_view by_certs =
-    "TLS takes one flag, -certs DIR: a folder with ca.crt, tls.crt and tls.key, as `graftd cert "
-    "new` makes it";
+    "enable TLS with -certs DIR, a directory with ca.crt, tls.crt and tls.key; `graftd cert new` "
+    "creates it";
 
 }  // namespace
 
 std::span<const NodeFlag> node_flags() { return flags; }
 
 Manual node_manual() {
-  return {.name = "node",
-          .operands = "-id ID [flags] DATA-DIR",
-          .summary = "a member of the Raft-replicated key-value store",
-          .flags = node_flag_texts(),
-          .notes = {{"Settings",
-                     "every flag is also read from the environment, -haddr from GRAFTD_HADDR, and "
-                     "from the file that -config names: haddr = 0.0.0.0:11000. The command line "
-                     "counts most, then the environment."}},
-          .examples = examples,
-          .commands = {{.name = "check",
-                        .operands = "-id ID [flags] DATA-DIR",
-                        .summary = "tell what would hinder such a node, and start nothing",
-                        .flags = check_flag_texts(),
-                        .examples = "graftd node check -id node0 ~/node0"}},
-          .lacks = {{"-dev", no_memory},
-                    {"-bootstrap", by_peers},
-                    {"-bootstrap-expect", by_peers},
-                    {"-cert-file", by_certs},
-                    {"-key-file", by_certs},
-                    {"-trusted-ca-file", by_certs},
-                    {"-client-cert-auth", by_certs},
-                    {"-encrypt", by_certs}}};
+  return {
+      .name = "node",
+      .operands = "-id ID [flags] DATA-DIR",
+      .summary = "run a member of the Raft-replicated key-value store",
+      .flags = node_flag_texts(),
+      .notes = {{"Settings",
+                 "every flag can also be set in the environment (GRAFTD_HADDR for -haddr) or in "
+                 "the -config file (haddr = 0.0.0.0:11000). The command line takes precedence, "
+                 "then the environment. Sizes are in bytes, or have the suffix KiB, MiB or GiB."}},
+      .examples = examples,
+      .commands = {{.name = "check",
+                    .operands = "-id ID [flags] DATA-DIR",
+                    .summary = "run preflight checks without starting the node",
+                    .flags = check_flag_texts(),
+                    .examples = "graftd node check -id node0 ~/node0"}},
+      .lacks = {{"-dev", no_memory},
+                {"-bootstrap", by_peers},
+                {"-bootstrap-expect", by_peers},
+                {"-cert-file", by_certs},
+                {"-key-file", by_certs},
+                {"-trusted-ca-file", by_certs},
+                {"-client-cert-auth", by_certs},
+                {"-encrypt", by_certs}}};
 }
 
 }  // namespace graftd

@@ -135,7 +135,7 @@ bool leader_denies(const Position& entry, const NodeId& leader, const Configurat
   const boost::json::value* theirs = status->if_contains("entry");
   return theirs != nullptr && theirs->is_object()
              ? number(theirs->get_object(), "term") != static_cast<std::int64_t>(entry.term.value)
-             : number(*status, "last") < static_cast<std::int64_t>(entry.index.value);
+             : number(*status, "last_index") < static_cast<std::int64_t>(entry.index.value);
 }
 
 bool had_other_members(const Recovered& recovered) {
@@ -173,7 +173,7 @@ std::vector<HostPort> other_peers(const NodeOptions& options) {
   }
   if (own != 1) {
     throw CannotRun(2,
-                    "-peers must name this node once, among all others: it is " +
+                    "-peers must list this node exactly once; its client address is " +
                         to_string(options.http_advertised) + " (" + options.id.text + " on " +
                         host_name() + ")");
   }
@@ -366,18 +366,18 @@ std::optional<Refused> NodeProcess::State::refusal_of_founder(const Request& req
     return std::nullopt;
   }
   if (way_back) {
-    return Refused{ErrorCode::no_quorum,
-                   "this node is on its way to cluster " + way_back->cluster.text +
-                       ", where it belongs; ask again"};
+    return Refused{
+        ErrorCode::no_quorum,
+        "this node is rejoining cluster " + way_back->cluster.text + "; retry the request"};
   }
   const std::size_t members = replica->configuration().members.size();
   if (gathers() && members > 0) {
     return Refused{ErrorCode::no_quorum,
-                   "this cluster has " + std::to_string(members) + " of the " +
-                       std::to_string(options.peers.size()) + " nodes of -peers, and until " +
-                       std::to_string(majority_of(options.peers)) +
-                       " vote in it an older one of theirs may turn up; start the others, or this "
-                       "one without -peers"};
+                   "the cluster is waiting for a quorum: it has " + std::to_string(members) +
+                       " of the " + std::to_string(options.peers.size()) +
+                       " nodes in -peers and needs " + std::to_string(majority_of(options.peers)) +
+                       " voters to rule out that they already have a cluster; start the other "
+                       "nodes, or start this one without -peers"};
   }
   took_writes = took_writes || is_write(request);
   return std::nullopt;

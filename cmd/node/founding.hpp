@@ -50,7 +50,7 @@ bool leader_denies(const Position& entry, const NodeId& leader, const Configurat
 
 // In the directory of a founder. As long as nobody has joined it, it may be a member that lost its
 // disk, however often it was started since.
-constexpr const char* founder_mark = "founder";
+constexpr const char* founder_mark = "bootstrapped";
 
 // By the log of a founder, as far as that can tell: what it does not know counts as if it was so.
 bool had_other_members(const Recovered& recovered);
@@ -72,9 +72,9 @@ std::optional<std::vector<HostPort>> find_founded(const NodeOptions& options);
 // have a cluster already. So its cluster gathers: until a majority of -peers vote in it, it
 // promises nothing to clients, and each of its servers can leave it for an older one. The directory
 // says so, because a cluster that was made smaller later has promised a lot.
-constexpr const char* gathering_mark = "gathering";
+constexpr const char* gathering_mark = "awaiting-quorum";
 // In a directory whose stores are being deleted, because its node goes into another cluster.
-constexpr const char* leaving_mark = "leaving";
+constexpr const char* leaving_mark = "wiping";
 
 // 1 without -peers.
 std::size_t majority_of(const std::vector<HostPort>& peers);

@@ -48,7 +48,7 @@ ApiFacts facts_of(const NodeOptions& options) {
           .uptime = {},
           .limits = {{"key_bytes_max", core.key_bytes_max},
                      {"value_bytes_max", core.value_bytes_max},
-                     {"pairs_max", core.pairs_max},
+                     {"txn_ops_max", core.pairs_max},
                      {"body_bytes_max", http.body_bytes_max},
                      {"header_bytes_max", http.header_bytes_max},
                      {"target_bytes_max", http.target_bytes_max},
@@ -90,8 +90,9 @@ HttpServerOptions audited(HttpServerOptions http, Warden& warden) {
 }
 
 HttpResponse chaos_is_off() {
-  return json_error(
-      403, "forbidden", "this node takes no orders to fail: start it with -chaos to allow them");
+  return json_error(403,
+                    "forbidden",
+                    "fault injection is disabled on this node; start it with -chaos to enable it");
 }
 
 }  // namespace

@@ -14,34 +14,95 @@ namespace {
 constexpr std::uint64_t gibibyte = std::uint64_t{1} << 30;
 
 constexpr std::array<NodeLimit, 20> limits = {{
-    {"key-bytes-max", &Options::key_bytes_max, 1 << 16, "longest key"},
-    {"value-bytes-max", &Options::value_bytes_max, 64 << 20, "longest value"},
-    {"pairs-max", &Options::pairs_max, 100'000, "pairs in one write"},
-    {"requests-max", &Options::requests_max, 1'000'000, "requests without an answer; then busy"},
-    {"request-bytes-max", &Options::request_bytes_max, 16 * gibibyte, "bytes of those requests"},
-    {"append-entries-max", &Options::append_entries_max, 100'000, "entries in one message"},
-    {"append-bytes-max", &Options::append_bytes_max, gibibyte, "bytes in one message"},
-    {"inflight-messages-max", &Options::inflight_messages_max, 100'000, "messages under way"},
-    {"inflight-bytes-max", &Options::inflight_bytes_max, 16 * gibibyte, "bytes under way"},
-    {"uncommitted-bytes-max", &Options::uncommitted_bytes_max, 16 * gibibyte, "then busy"},
-    {"sessions-max", &Options::sessions_max, 16'384, "client sessions; then the oldest ends"},
-    {"history-bytes-max", &Options::history_bytes_max, 16 * gibibyte, "of what was, in memory"},
-    {"snapshot-threshold", &Options::snapshot_threshold, 1'000'000'000, "entries that make one"},
-    {"snapshot-bytes-max", &Options::snapshot_bytes_max, 16 * gibibyte, "bytes that make one"},
-    {"trailing-logs", &Options::trailing_logs, 1'000'000'000, "entries kept behind a snapshot"},
-    {"trailing-bytes-max", &Options::trailing_bytes_max, 16 * gibibyte, "bytes kept behind it"},
-    {"log-bytes-max", &Options::log_bytes_max, 64 * gibibyte, "bytes of the log; then busy"},
-    {"disk-reserve", &Options::disk_reserve, 1024 * gibibyte, "bytes; with less free, no writes"},
+    {"key-bytes-max", &Options::key_bytes_max, 1 << 16, "maximum key size"},
+    {"value-bytes-max", &Options::value_bytes_max, 64 << 20, "maximum value size"},
+    {"txn-ops-max",
+     &Options::pairs_max,
+     100'000,
+     "maximum key-value pairs per write, or comparisons plus operations per transaction"},
+    {"requests-max",
+     &Options::requests_max,
+     1'000'000,
+     "reject requests with 429 busy when N client requests are pending"},
+    {"request-bytes-max",
+     &Options::request_bytes_max,
+     16 * gibibyte,
+     "reject requests with 429 busy when pending client requests reach this size"},
+    {"append-entries-max",
+     &Options::append_entries_max,
+     100'000,
+     "maximum entries per AppendEntries message"},
+    {"append-bytes-max",
+     &Options::append_bytes_max,
+     gibibyte,
+     "maximum size of an AppendEntries message"},
+    {"inflight-messages-max",
+     &Options::inflight_messages_max,
+     100'000,
+     "maximum unacknowledged AppendEntries messages per follower"},
+    {"inflight-bytes-max",
+     &Options::inflight_bytes_max,
+     16 * gibibyte,
+     "maximum size of unacknowledged AppendEntries messages per follower"},
+    {"uncommitted-bytes-max",
+     &Options::uncommitted_bytes_max,
+     16 * gibibyte,
+     "reject writes with 429 busy when uncommitted log entries reach this size"},
+    {"sessions-max",
+     &Options::sessions_max,
+     16'384,
+     "maximum client sessions; beyond N, the one idle the longest expires"},
+    {"history-bytes-max",
+     &Options::history_bytes_max,
+     16 * gibibyte,
+     "compact old revisions when the in-memory key history exceeds this size"},
+    {"snapshot-threshold",
+     &Options::snapshot_threshold,
+     1'000'000'000,
+     "take a snapshot at the next -snapshot-interval once N entries have been applied since the "
+     "last one"},
+    {"snapshot-bytes-max",
+     &Options::snapshot_bytes_max,
+     16 * gibibyte,
+     "take a snapshot as soon as the entries applied since the last one reach this size"},
+    {"trailing-logs",
+     &Options::trailing_logs,
+     1'000'000'000,
+     "log entries to keep after a snapshot, for lagging followers"},
+    {"trailing-bytes-max",
+     &Options::trailing_bytes_max,
+     16 * gibibyte,
+     "maximum size of the log entries kept after a snapshot"},
+    {"log-bytes-max",
+     &Options::log_bytes_max,
+     64 * gibibyte,
+     "reject writes with 429 busy when the Raft log reaches this size"},
+    {"disk-reserve",
+     &Options::disk_reserve,
+     1024 * gibibyte,
+     "reject writes when free disk space falls below this size"},
     {"snapshot-part-bytes-max",
      &Options::snapshot_part_bytes_max,
      16 << 20,
-     "bytes of the state in one message"},
-    {"promote-lag-max", &Options::promote_lag_max, 1'000'000, "entries a learner may lag"},
+     "maximum size of a snapshot chunk sent to a follower"},
+    {"promote-lag-max",
+     &Options::promote_lag_max,
+     1'000'000,
+     "promote a learner to voter only if it is at most N entries behind"},
 }};
 
 bool is_size(const NodeLimit& limit) {
   const std::string_view flag = limit.flag;
   return flag.find("bytes") != std::string_view::npos || flag == "disk-reserve";
+}
+
+// Formats a positive multiple of 1 KiB in the largest unit that divides it: "64MiB".
+std::string size_text(std::uint64_t bytes) {
+  if (bytes % gibibyte == 0) {
+    return std::to_string(bytes >> 30) + "GiB";
+  }
+  return bytes % (1U << 20) == 0 ? std::to_string(bytes >> 20) + "MiB"
+                                 : std::to_string(bytes >> 10) + "KiB";
 }
 
 }  // namespace
@@ -82,7 +143,7 @@ void refuse_other_unit(const std::string& what, const std::string& text) {
   const std::size_t end = std::min(text.find_first_not_of("0123456789"), text.size());
   const std::string_view unit = meant_unit(std::string_view(text).substr(end));
   if (end > 0 && !unit.empty()) {
-    throw BadUsage(what + ": \"" + text + "\" has a unit that is none here; write " +
+    throw BadUsage(what + ": \"" + text + "\" has an unsupported unit; write " +
                    text.substr(0, end) + std::string(unit));
   }
 }
@@ -96,7 +157,15 @@ std::uint64_t parse_limit(const NodeLimit& limit, const std::string& text) {
   for (const auto& [unit, shift] : units) {
     if (is_size(limit) && text.ends_with(unit)) {
       const std::string number = text.substr(0, text.size() - unit.size());
-      return parse_count(what, number, limit.value_max >> shift) << shift;
+      const std::uint64_t max = limit.value_max >> shift;
+      try {
+        return parse_count(what, number, max) << shift;
+      } catch (const BadUsage&) {
+        throw BadUsage(
+            what + ": \"" + text +
+            "\" is not a valid size; use a whole number with KiB, MiB or GiB, from 1KiB to " +
+            size_text(limit.value_max));
+      }
     }
   }
   if (is_size(limit)) {

@@ -71,7 +71,7 @@ Configuration members_of(const json::object& answer) {
         .role = text_of(member, "role") == "voter" ? MemberRole::voter : MemberRole::learner,
         .raft_address = text_of(member, "raft_address"),
         .http_address = text_of(member, "http_address"),
-        .directory = {from_hexadecimal(text_of(member, "directory"))}};
+        .directory = {from_hexadecimal(text_of(member, "storage_id"))}};
   }
   return configuration;
 }
@@ -83,7 +83,7 @@ Configuration member_of_status(const json::object& status) {
       .role = MemberRole::learner,
       .raft_address = text_of(status, "raft_address"),
       .http_address = text_of(status, "http_address"),
-      .directory = {from_hexadecimal(text_of(status, "directory"))}};
+      .directory = {from_hexadecimal(text_of(status, "storage_id"))}};
   return one;
 }
 
@@ -97,7 +97,7 @@ Attempt<T> attempt_until(const std::vector<HostPort>& endpoints,
                          const std::atomic<bool>& stop,
                          const std::function<Attempt<T>(const HostPort&)>& attempt) {
   const Clock::time_point deadline = Clock::now() + timeout;
-  JoinFailure last{.refused = false, .sentence = "stopped before anybody was asked"};
+  JoinFailure last{.refused = false, .sentence = "stopped before any member was contacted"};
   Duration pause = pause_min;
   bool member = false;
   while (!stop) {
@@ -209,7 +209,7 @@ Attempt<Joined> join_through(const HostPort& endpoint,
     const bool leads_on = !text_of(*answer, "leader").empty();
     const std::optional<Configuration> members = leads_on ? members_at(connection) : std::nullopt;
     if (!members) {
-      return JoinFailure{false, to_string(endpoint) + " knows no leader"};
+      return JoinFailure{false, to_string(endpoint) + " has no leader"};
     }
     if (!members->contains(options.id)) {
       return JoinFailure{true, removed_sentence(options, identity)};
@@ -271,10 +271,10 @@ std::variant<ClusterContact, JoinFailure> find_cluster(const std::vector<HostPor
     failure->sentence =
         "cannot join through " + names_of(endpoints) + ": " + failure->sentence +
         (failure->says_what_to_do ? ""
-         : failure->answered ? "; start the other members of its cluster, or, if they are lost for "
-                               "good, let it go on alone with -force-new-cluster"
-                             : "; start a node there first, or give the address where it serves "
-                               "HTTP with -join host:port");
+         : failure->answered      ? "; start the other members of its cluster or, if they are "
+                                    "permanently lost, restart that node with -force-new-cluster"
+                             : "; start a node there first, or pass a member's client address with "
+                               "-join host:port");
   }
   return result;
 }
@@ -292,7 +292,7 @@ std::optional<Identity> server_at(const HostPort& endpoint) {
   }
   return Identity{.cluster = {text_of(*answer, "cluster")},
                   .node = {text_of(*answer, "id")},
-                  .directory = {from_hexadecimal(text_of(*answer, "directory"))},
+                  .directory = {from_hexadecimal(text_of(*answer, "storage_id"))},
                   .incarnation = {}};
 }
 
@@ -322,7 +322,7 @@ std::variant<Joined, JoinFailure> ask_to_join(const NodeOptions& options,
   if (auto* failure = std::get_if<JoinFailure>(&result)) {
     failure->refused = failure->refused && !(was_member && failure->elsewhere);
     failure->sentence =
-        (failure->refused ? "refused by the cluster: " : "could not join: ") + failure->sentence;
+        (failure->refused ? "rejected by the cluster: " : "could not join: ") + failure->sentence;
   }
   return result;
 }

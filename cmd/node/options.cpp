@@ -51,27 +51,28 @@ void declare(CLI::App& app, Words& words) {
   }
   app.add_option("--host",
                  words.hosts,
-                 "a name with a dot under which browsers reach this node; addresses and names "
-                 "without one always work (repeatable)")
+                 "allow browsers to reach this node by this DNS name; IP addresses and names "
+                 "without a dot are always allowed (repeatable)")
       ->type_name("NAME");
-  app.add_flag("--chaos", words.chaos, "let `graftd chaos -on node:...` order faults over HTTP");
+  app.add_flag(
+      "--chaos", words.chaos, "accept fault injection over HTTP from `graftd chaos -on node:...`");
   app.add_flag("--insecure",
                words.insecure,
-               "this network is trusted: serve other machines without encryption");
+               "serve other machines without encryption; for trusted networks only");
   app.add_flag("--client-cert-auth",
                words.client_cert_auth,
                "with -certs: reject TLS handshakes without a client certificate, even for health "
                "probes and tokens");
-  app.add_flag("--learner", words.learner, "with -join: follow the cluster, but never vote in it");
   app.add_flag(
-      "--force-new-cluster",
-      words.force_new_cluster,
-      "when most nodes are lost for good: go on alone with what <data-dir> holds, as a new "
-      "cluster; what only the others had is lost");
+      "--learner", words.learner, "with -join: replicate the log as a permanent non-voting member");
+  app.add_flag("--force-new-cluster",
+               words.force_new_cluster,
+               "after a permanent loss of quorum, start a new single-node cluster from DATA-DIR; "
+               "writes that only the other nodes had are lost");
   app.add_option("--bump-revision",
                  words.flags["bump-revision"],
-                 "with -force-new-cluster: advance the revision by N (default: to the time in "
-                 "microseconds)")
+                 "with -force-new-cluster: advance the revision by N (default: to the current time "
+                 "in microseconds)")
       ->type_name("N");
   for (const NodeLimit& limit : node_limits()) {
     app.add_option("--" + std::string(limit.flag), words.flags[limit.flag], help_of(limit))
@@ -80,7 +81,7 @@ void declare(CLI::App& app, Words& words) {
 }
 
 void declare_for_check(CLI::App& app, Words& words) {
-  app.add_flag("--json", words.json, "tell what was found as JSON, one object a line");
+  app.add_flag("--json", words.json, "print the results as JSON, one object per line");
 }
 
 NodeId parse_id(const Words& words) {
@@ -89,17 +90,18 @@ NodeId parse_id(const Words& words) {
     return {};
   }
   if (id == nullptr) {
-    throw BadUsage("-id is missing: every node needs a name of its own, as in -id node0");
+    throw BadUsage("-id is missing: every node needs a unique name, such as -id node0");
   }
   if (id->size() > id_bytes_max) {
     throw BadUsage("-id: the name has " + std::to_string(id->size()) +
-                   " characters, at most 64 are allowed");
+                   " characters; the maximum is 64");
   }
   const bool plain =
       id->find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") ==
       std::string::npos;
   if (!plain || id->starts_with('-')) {
-    throw BadUsage("-id: \"" + *id + "\" is no name; use letters, digits, dot, dash, underscore");
+    throw BadUsage("-id: \"" + *id +
+                   "\" is not a valid name; use letters, digits, dots, dashes and underscores");
   }
   return {*id};
 }
@@ -110,7 +112,7 @@ std::string expand_home(const std::string& path, const Environment& environment)
   }
   const std::optional<std::string> home = environment("HOME");
   if (!home || home->empty()) {
-    throw BadUsage("<data-dir>: \"" + path +
+    throw BadUsage("DATA-DIR: \"" + path +
                    "\" needs HOME in the environment; write the full path instead");
   }
   return *home + path.substr(1);
@@ -122,10 +124,10 @@ std::string parse_data_directory(const Words& words, const Environment& environm
     return expand_home(*text, environment);
   }
   if (words.positionals.empty() || words.positionals.front().empty()) {
-    throw BadUsage("<data-dir> is missing: where shall this node keep its data?");
+    throw BadUsage("DATA-DIR is missing: give the node's data directory as the last argument");
   }
   if (words.positionals.size() > 1) {
-    throw BadUsage("one <data-dir> is expected, but \"" + words.positionals[1] + "\" follows \"" +
+    throw BadUsage("expected one DATA-DIR, but \"" + words.positionals[1] + "\" follows \"" +
                    words.positionals[0] + "\"");
   }
   return expand_home(words.positionals.front(), environment);
@@ -148,15 +150,17 @@ void set_join(const Words& words, NodeOptions& options) {
     options.peers = parse_endpoints("-peers", *text, http_port_default);
   }
   if (!options.peers.empty() && !options.join.empty()) {
-    throw BadUsage("-peers and -join exclude each other: -peers says who founds and who joins");
+    throw BadUsage(
+        "-peers and -join cannot be combined: use -peers for the initial members, and -join to add "
+        "a node later");
   }
   if (words.force_new_cluster && !options.join.empty()) {
     throw BadUsage(
-        "-force-new-cluster goes on alone and -join with others: start one node with the first, "
-        "then wipe the others and start them with the second");
+        "-force-new-cluster and -join cannot be combined: start one node with -force-new-cluster, "
+        "then wipe the others and start them with -join");
   }
   if (words.learner && options.join.empty()) {
-    throw BadUsage("-learner goes with -join: a cluster of one needs a voter");
+    throw BadUsage("-learner requires -join: the first node of a cluster must be a voter");
   }
   options.learner = words.learner;
   options.force_new_cluster = words.force_new_cluster;
@@ -177,7 +181,7 @@ void set_preset(const Words& words, Options& core) {
     return;
   }
   if (*text != "slow-motion") {
-    throw BadUsage("-preset: \"" + *text + "\" is none of normal, slow-motion");
+    throw BadUsage("-preset: \"" + *text + "\" is not one of normal, slow-motion");
   }
   // Slow enough to be followed by eye: timers of 5 to 10 s, also after a broken link.
   core.election_timeout = std::chrono::seconds(5);
@@ -230,11 +234,11 @@ void set_timers(const Words& words, const Environment& environment, NodeOptions&
   if (const std::string* text = words.find("heartbeat")) {
     core.heartbeat_interval = parse_timeout("-heartbeat", *text);
   }
-  if (const std::string* text = words.find("drop-dead-after")) {
-    core.drop_dead_after = parse_timeout("-drop-dead-after", *text);
+  if (const std::string* text = words.find("remove-unreachable-after")) {
+    core.drop_dead_after = parse_timeout("-remove-unreachable-after", *text);
   }
-  if (const std::string* text = words.find("disk-stall")) {
-    core.disk_stall_max = parse_timeout("-disk-stall", *text);
+  if (const std::string* text = words.find("disk-stall-timeout")) {
+    core.disk_stall_max = parse_timeout("-disk-stall-timeout", *text);
   }
   if (core.election_timeout < heartbeats_per_election_min * core.heartbeat_interval) {
     throw BadUsage(
@@ -274,7 +278,8 @@ void set_observation(const Words& words, NodeOptions& options) {
   if (const std::string* text = words.find("vizor")) {
     const std::string url = without_login(*text);
     if (!(url.starts_with("http://") || url.starts_with("https://")) || url.ends_with("://")) {
-      throw BadUsage("-vizor: \"" + url + "\" is no address of a vizor, as http://127.0.0.1:8090");
+      throw BadUsage("-vizor: \"" + url +
+                     "\" is not a valid URL; use a URL such as http://127.0.0.1:8090");
     }
     parse_host_port("-vizor", url, 0);
     options.vizor_url = *text;
@@ -286,7 +291,7 @@ void set_observation(const Words& words, NodeOptions& options) {
   if (options.vizor_url.empty() && options.events_file.empty()) {
     if (words.find("trace") != nullptr && options.core.trace > Trace::news) {
       options.warnings.emplace_back(
-          "-trace says which events are told, but not to whom: add -vizor http://host:8090, "
+          "-trace has no effect without a destination for events: add -vizor http://host:8090, "
           "-events FILE or -events -");
     }
     options.core.trace = Trace::news;
@@ -305,8 +310,8 @@ void set_certs(const Words& words, const Environment& environment, NodeOptions& 
   }
   if (!options.certs.empty() && options.insecure) {
     options.warnings.emplace_back(
-        "-insecure lets in whoever speaks no TLS, as a member too; leave it out when all nodes and "
-        "clients have -certs");
+        "-insecure accepts plaintext connections, even from peers; remove it once all nodes and "
+        "clients use -certs");
   }
 }
 

@@ -46,8 +46,8 @@ class StandIn {
 
 Refused refusal_while_opening() {
   return {ErrorCode::unavailable,
-          "this node is starting: it reads its data, or waits for the cluster that it belongs to; "
-          "its log says for whom"};
+          "this node is starting: it is loading its data or waiting for its cluster; see its log "
+          "for details"};
 }
 
 // What was left waiting would be carried out when the node is in its cluster, long after its client

@@ -39,16 +39,16 @@ OpenedStore open_beside(DataDirectory& directory, LogStore log) {
 [[noreturn]] void refuse_to_force(const NodeOptions& options) {
   throw CannotRun(1,
                   "directory " + options.data_directory +
-                      " holds no node; -force-new-cluster takes the directory of a node that was a "
-                      "member");
+                      " contains no node data; -force-new-cluster requires the data directory of a "
+                      "former member");
 }
 
 void refuse_half_a_backup(const NodeOptions& options, const DataDirectory& directory) {
   if (directory.holds(restoring_mark)) {
-    throw CannotRun(1,
-                    "directory " + options.data_directory +
-                        " has only a part of a backup, because graftd restore did not come to its "
-                        "end; run it again");
+    throw CannotRun(
+        1,
+        "directory " + options.data_directory +
+            " contains a partial restore because graftd restore did not finish; run it again");
   }
 }
 
@@ -169,8 +169,8 @@ OpenedStore go_on_alone(const NodeOptions& options, DataDirectory& directory) {
   if (!kept) {
     throw CannotRun(1,
                     "directory " + options.data_directory +
-                        " holds no entry of any cluster, so there is nothing to go on with; start "
-                        "the node without -force-new-cluster");
+                        " contains no log entries, so there is nothing to recover; start the node "
+                        "without -force-new-cluster");
   }
   log_warning(
       "-force-new-cluster: " + options.id.text + " leaves cluster " + old.text +
@@ -214,12 +214,11 @@ void refuse_copy_of_the_living(const OpenedStore& opened) {
   const auto* original = std::get_if<HostPort>(&address);
   const std::optional<Identity> there = original != nullptr ? server_at(*original) : std::nullopt;
   if (there && there->node == own.node && there->directory == own.directory) {
-    throw CannotRun(
-        node_exit_refused,
-        "this directory is a copy of that of " + own.node.text + ", which runs at " +
-            to_string(*original) +
-            "; for one more member, start this one with an empty directory, another "
-            "-id and -join, or, if it is to take that one's place, stop that one first");
+    throw CannotRun(node_exit_refused,
+                    "this data directory is a copy of the directory of " + own.node.text +
+                        ", which is running at " + to_string(*original) +
+                        "; to add a member, start this node with an empty directory, another -id "
+                        "and -join; to replace that node, stop it first");
   }
 }
 

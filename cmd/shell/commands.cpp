@@ -21,8 +21,8 @@ int man_main(const Manual& graftd, const std::vector<std::string>& arguments) {
       program_of_page(graftd, arguments.empty() ? graftd.name : arguments.front());
   if (program == nullptr || arguments.size() > 1) {
     throw BadUsage(
-        "there are the pages graftd, graftd-node, graftd-client, graftd-vizor, graftd-cert and "
-        "graftd-chaos: graftd man graftd-node");
+        "expected one of the pages graftd, graftd-node, graftd-client, graftd-vizor, graftd-cert "
+        "or graftd-chaos: graftd man graftd-node");
   }
   std::cout << man_page(graftd, *program, date_of_pages());
   return 0;

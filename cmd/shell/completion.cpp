@@ -154,7 +154,7 @@ class Completion {
     for (const FlagText& flag : flags_of(path_)) {
       offers_.push_back({.word = dashes + flag.name, .what = flag.what});
     }
-    offers_.push_back({.word = dashes + "help", .what = "what it does, and its flags"});
+    offers_.push_back({.word = dashes + "help", .what = "show help for this command"});
   }
 
   void offer_commands() {
@@ -206,7 +206,7 @@ std::string completion_script(std::string_view shell) {
   if (shell == "fish") {
     return std::string(fish_script);
   }
-  throw BadUsage("completion is for bash, zsh or fish: graftd completion bash");
+  throw BadUsage("completion takes bash, zsh or fish: graftd completion bash");
 }
 
 }  // namespace graftd

@@ -85,7 +85,7 @@ std::string also_called(const Manual& command) {
   for (const std::string& alias : command.aliases) {
     names += (names.empty() ? "" : ", ") + alias;
   }
-  return names.empty() ? "" : ".PP\nAlso called " + escaped(names) + ".\n";
+  return names.empty() ? "" : ".PP\nAliases: " + escaped(names) + ".\n";
 }
 
 // What has commands of its own is followed by them.

@@ -22,7 +22,7 @@ std::string find_engine(const Environment& environment) {
   }
   if (!host.empty()) {
     throw BadUsage("-docker: DOCKER_HOST is \"" + host +
-                   "\", and vizor follows engines on Unix sockets only; give -docker=SOCKET");
+                   "\", but vizor supports only Unix sockets; pass -docker=SOCKET");
   }
   const std::string usual = "/var/run/docker.sock";
   for (const std::string& path : {usual,

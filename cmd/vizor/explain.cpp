@@ -30,7 +30,7 @@ constexpr const char* explain_examples =
 
 void declare(CLI::App& app, std::string& output) {
   app.set_help_flag();
-  app.add_option("--o", output, "text, or json: one object a line and incident")
+  app.add_option("--o", output, "output format; json prints one line per incident")
       ->type_name("text|json");
 }
 
@@ -48,7 +48,7 @@ void read_all(std::istream& stream, const std::string& name, viz::foreign::Logs&
     logs.put({buffer.data(), static_cast<std::size_t>(stream.gcount())});
   } while (stream);
   if (stream.bad()) {
-    throw std::runtime_error("cannot read " + name + " to its end: " + std::strerror(errno));
+    throw std::runtime_error("cannot read " + name + " completely: " + std::strerror(errno));
   }
 }
 
@@ -58,7 +58,7 @@ void read_file(const std::string& file, viz::foreign::Logs& logs) {
   }
   std::error_code ignored;
   if (std::filesystem::is_directory(file, ignored)) {
-    throw std::runtime_error(file + " is a directory; give the log files in it: graftd vizor " +
+    throw std::runtime_error(file + " is a directory; pass the log files in it: graftd vizor " +
                              "explain " + file + (file.ends_with('/') ? "" : "/") + "*");
   }
   std::ifstream stream(file, std::ios::binary);
@@ -87,7 +87,7 @@ std::size_t read_files(const std::vector<std::string>& files, viz::foreign::Logs
 
 // How a cluster begins is told, and is no incident.
 bool is_beginning(const Incident& incident) {
-  return incident.kind == "first-election" || incident.kind == "cluster-founded";
+  return incident.kind == "first-election" || incident.kind == "cluster-bootstrapped";
 }
 
 void append_names(std::string& line, const std::vector<std::string>& names) {
@@ -147,7 +147,7 @@ void print_text(const Story& story, const viz::foreign::Logs& logs, std::ostream
     out << to_text(*incident);
   }
   if (!any) {
-    out << "No incident.\n";
+    out << "No incidents.\n";
   }
   constexpr std::size_t width = 100;
   const std::string checks = checks_of(logs);
@@ -162,12 +162,12 @@ Manual explain_manual() {
   declare(app, output);
   return {.name = "explain",
           .operands = "FILE...",
-          .summary = "tell what happened, from the logs of etcd, Consul, Nomad, Vault or graftd",
+          .summary = "report incidents from the logs of etcd, Consul, Nomad, Vault or graftd",
           .text =
-              "A FILE is a log as it is, of one member or of several: plain, packed with gzip, or "
-              "as kubectl, docker, journalctl and collectors write it; - is the standard input. "
-              "Give the logs of all members where you can.\n"
-              "What is only likely says so. Nothing is sent anywhere.",
+              "Each FILE is the unmodified log of one or more members: plain text, gzip, or the "
+              "output of kubectl, docker, journalctl or a log collector. Use - for standard input. "
+              "Pass the logs of all members if you can.\n"
+              "Causes that are not proven are marked as likely. No data is sent anywhere.",
           .flags = flag_texts(app),
           .of_its_own = true,
           .examples = explain_examples};
@@ -184,7 +184,8 @@ int explain_logs(const std::vector<std::string>& arguments, std::ostream& out) {
   }
   if (parsed.positionals.empty()) {
     throw BadUsage(
-        "explain wants log files, for example: graftd vizor explain node0.log node1.log node2.log");
+        "explain requires log files, for example: graftd vizor explain node0.log node1.log "
+        "node2.log");
   }
   if (output != "text" && output != "json") {
     throw BadUsage("-o: \"" + output + "\" is neither text nor json");
@@ -194,9 +195,9 @@ int explain_logs(const std::vector<std::string>& arguments, std::ostream& out) {
   logs.finish();
   const Story story = story_of(logs);
   if (story.left_out > 0) {
-    std::cerr << "graftd vizor explain: these are the newest " << story.incidents.size()
+    std::cerr << "graftd vizor explain: showing the newest " << story.incidents.size()
               << " incidents; the logs have " << story.left_out
-              << " older ones: give a shorter part of them\n";
+              << " older ones; pass a shorter time range to see them\n";
   }
   if (output == "json") {
     print_json(story, out);

@@ -29,7 +29,7 @@ void append_all(std::istream& stream, std::string& text) {
 
 void declare(CLI::App& app, bool& json) {
   app.set_help_flag();
-  app.add_flag("--json", json, "print it as JSON");
+  app.add_flag("--json", json, "print the result as JSON");
 }
 
 std::vector<FlagText> flags_of_recorded() {
@@ -45,13 +45,13 @@ void print_summary(const viz::Checker& checker,
                    std::ostream& out) {
   out << viz::checks_table(checker) << figures.events << " events in " << std::fixed
       << std::setprecision(2) << seconds << " s: "
-      << (checker.verdict() == viz::check::Verdict::violated  ? "a property is violated"
-          : checker.verdict() == viz::check::Verdict::unknown ? "no violation was seen, but "
-                                                                "evidence is missing"
-                                                              : "all properties hold")
+      << (checker.verdict() == viz::check::Verdict::violated ? "an invariant is violated"
+          : checker.verdict() == viz::check::Verdict::unknown
+              ? "no violation found, but evidence is missing"
+              : "all invariants hold")
       << "\n";
   if (figures.unreadable > 0) {
-    out << figures.unreadable << " lines are no events, the first one is line "
+    out << figures.unreadable << " lines are not events; the first is line "
         << figures.unreadable_first << "\n";
   }
 }
@@ -59,9 +59,8 @@ void print_summary(const viz::Checker& checker,
 viz::Outline outline_of_file(const std::string& text, const std::string& name) {
   viz::Outline outline = viz::outline_of(text);
   if (outline.events == 0) {
-    throw std::runtime_error("there is no event in " + name +
-                             "; vizor compare reads lines as `graftd node -events FILE` writes "
-                             "them");
+    throw std::runtime_error("no events found in " + name +
+                             "; vizor compare expects the output of `graftd node -events FILE`");
   }
   return outline;
 }
@@ -78,12 +77,12 @@ viz::Comparison compare_texts(const std::string& one_text,
 Manual check_manual() {
   return {.name = "check",
           .operands = "FILE...",
-          .summary = "check recorded events for violations of Raft's safety",
+          .summary = "check recorded events for violations of Raft's invariants",
           .text =
-              "A FILE holds one event a line, as `graftd node -events FILE` or `graftd chaos sim "
-              "-events FILE` writes them, of one node or of many, in any order; - is the "
-              "standard input. All files together are one record. Exit code 1 when a property "
-              "is violated.",
+              "Each FILE contains one event per line, as written by `graftd node -events FILE` or "
+              "`graftd chaos sim -events FILE`, from any number of nodes and in any order; - is "
+              "standard input. All files are checked together as one run. The exit code is 1 if an "
+              "invariant is violated.",
           .flags = flags_of_recorded(),
           .of_its_own = true,
           .examples = "graftd vizor check n1.ndjson n2.ndjson n3.ndjson"};
@@ -92,13 +91,13 @@ Manual check_manual() {
 Manual compare_manual() {
   return {.name = "compare",
           .operands = "RUN OTHER",
-          .summary = "lay two recorded runs side by side",
+          .summary = "compare two recorded runs",
           .text =
-              "RUN and OTHER are files of events, as for `graftd vizor check`. Shows where their "
-              "leaders, their applied entries and the roles of their nodes differ first, their "
-              "milestones, counted from the first leader, and their figures. A * marks what is "
-              "not the same. Exit code 1 when leaders, entries or roles differ; times and "
-              "figures do not count.\nThe page shows the same with `graftd vizor replay RUN "
+              "RUN and OTHER are event files, as for `graftd vizor check`. The output shows the "
+              "first difference in leaders, applied entries and node roles, milestones timed from "
+              "the first election, and statistics. A * marks each difference. The exit code is 1 "
+              "if leaders, entries or roles differ; times and statistics do not affect it.\nTo see "
+              "the comparison in the web UI, run `graftd vizor replay RUN "
               "-compare OTHER`.",
           .flags = flags_of_recorded(),
           .of_its_own = true,
@@ -116,7 +115,7 @@ std::string read_recorded(const std::vector<std::string>& files) {
     }
     std::error_code ignored;
     if (std::filesystem::is_directory(file, ignored)) {
-      throw std::runtime_error(file + " is a directory; give a file of event lines");
+      throw std::runtime_error(file + " is a directory; specify an event file");
     }
     std::ifstream stream(file, std::ios::binary);
     if (!stream) {
@@ -137,7 +136,7 @@ int check_recorded(const std::vector<std::string>& arguments, std::ostream& out)
     return 0;
   }
   if (parsed.positionals.empty()) {
-    throw BadUsage("check wants a file of events, for example: graftd vizor check run.ndjson");
+    throw BadUsage("check requires an event file, for example: graftd vizor check run.ndjson");
   }
   const std::string text = read_recorded(parsed.positionals);
   const auto begin = std::chrono::steady_clock::now();
@@ -145,8 +144,8 @@ int check_recorded(const std::vector<std::string>& arguments, std::ostream& out)
   const viz::FileFigures figures = viz::check_lines(text, checker);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
   if (figures.events == 0) {
-    throw std::runtime_error("there is no event in " + parsed.positionals.front() +
-                             "; vizor check reads lines as `graftd node -events FILE` writes them");
+    throw std::runtime_error("no events found in " + parsed.positionals.front() +
+                             "; vizor check expects the output of `graftd node -events FILE`");
   }
   if (json) {
     out << viz::checks_json(checker, figures.events) << "\n";
@@ -167,7 +166,7 @@ int compare_recorded(const std::vector<std::string>& arguments, std::ostream& ou
   }
   if (parsed.positionals.size() != 2) {
     throw BadUsage(
-        "compare wants two files of events, for example: graftd vizor compare before.ndjson "
+        "compare requires two event files, for example: graftd vizor compare before.ndjson "
         "after.ndjson");
   }
   const std::string& one = parsed.positionals[0];

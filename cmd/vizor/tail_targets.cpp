@@ -17,12 +17,12 @@ viz::TailTarget parse_target(const std::string& word) {
   if (sign != std::string::npos && sign < word.find('/')) {
     viz::TailTarget target{.path = word.substr(sign + 1), .node = word.substr(0, sign)};
     if (target.path.empty() || target.node.empty()) {
-      throw BadUsage("-tail: \"" + word + "\" lacks a part; give NODE=FILE, or only FILE");
+      throw BadUsage("-tail: \"" + word + "\" is incomplete; use NODE=FILE or FILE");
     }
     return target;
   }
   if (word.empty()) {
-    throw BadUsage("-tail: give a file, or - for the standard input");
+    throw BadUsage("-tail: specify a file, or - for standard input");
   }
   const std::string name = std::filesystem::path(word).stem().string();
   return {.path = word, .node = word == standard_input ? "stdin" : name};
@@ -32,8 +32,8 @@ viz::TailTarget parse_target(const std::string& word) {
 
 std::vector<viz::TailTarget> parse_tail_targets(const std::vector<std::string>& words) {
   if (words.size() > viz::TailCollector::files_max) {
-    throw BadUsage("-tail: vizor follows " + std::to_string(viz::TailCollector::files_max) +
-                   " files, and no more");
+    throw BadUsage("-tail: vizor can follow at most " +
+                   std::to_string(viz::TailCollector::files_max) + " files");
   }
   std::vector<viz::TailTarget> targets;
   for (const std::string& word : words) {

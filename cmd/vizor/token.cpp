@@ -65,7 +65,7 @@ std::string with_line(const std::string& path, const std::string& name, const st
       std::filesystem::exists(path) ? viz::read_token_file(path) : "";
   const viz::TokenList list = viz::read_tokens(text.value_or(""));
   if (!text || (list.tokens.empty() && list.unreadable_line > 0)) {
-    throw std::runtime_error(path + " cannot be read as a file of tokens, and was left as it was");
+    throw std::runtime_error(path + " is not a readable token file; it was not changed");
   }
   std::istringstream lines(*text);
   std::string kept;
@@ -77,7 +77,7 @@ std::string with_line(const std::string& path, const std::string& name, const st
     kept += first == name ? "" : line + "\n";
   }
   if (!found && fresh.empty()) {
-    throw std::runtime_error(path + " has no token of " + name + ", so nothing was revoked");
+    throw std::runtime_error(path + " has no token named " + name + ", so nothing was revoked");
   }
   return kept + fresh;
 }
@@ -97,19 +97,20 @@ void write_line(const std::string& file, const std::string& name, const std::str
 }  // namespace
 
 Manual vizor_token_manual() {
-  return {.name = "token",
-          .operands = "FILE NAME RIGHT",
-          .summary = "make or revoke a token for the page, or for sending events",
-          .notes = {{"Rights",
-                     "look opens the page; command also lets it command nodes; send is for events, "
-                     "and opens nothing; revoke takes the token of NAME away, as a new one does. "
-                     "A token is printed once; FILE keeps its hash, and a vizor that runs with it "
-                     "follows within a second."}},
-          .of_its_own = true,
-          .changes = true,
-          .examples =
-              "graftd vizor token vizor-tokens ada look\n"
-              "graftd vizor token vizor-tokens ada revoke"};
+  return {
+      .name = "token",
+      .operands = "FILE NAME PERMISSION",
+      .summary = "create or revoke a token for the web UI or for sending events",
+      .notes = {{"Permissions",
+                 "view grants access to the web UI. command also allows fault injection and writes "
+                 "from the UI. ingest allows only sending events. revoke deletes the token of "
+                 "NAME; a new token also replaces the old one. The token is printed once, and FILE "
+                 "stores its hash. A running vizor reloads FILE within a second."}},
+      .of_its_own = true,
+      .changes = true,
+      .examples =
+          "graftd vizor token vizor-tokens ada view\n"
+          "graftd vizor token vizor-tokens ada revoke"};
 }
 
 int change_token(const std::vector<std::string>& arguments, std::ostream& out) {
@@ -121,13 +122,15 @@ int change_token(const std::vector<std::string>& arguments, std::ostream& out) {
   const std::vector<std::string>& words = parsed.positionals;
   if (words.size() != 3 || (words[2] != "revoke" && !viz::read_right(words[2]))) {
     throw BadUsage(
-        "token wants a file, a name, and one of look, command, send, revoke: graftd vizor token "
-        "vizor-tokens ada look");
+        "token requires a file, a name and one of view, command, ingest, revoke, for example: "
+        "graftd vizor token "
+        "vizor-tokens ada view");
   }
   const std::string& name = words[1];
   if (!viz::is_token_name(name)) {
-    throw BadUsage("\"" + name +
-                   "\" is no name; use up to 64 letters, digits, dots, dashes, underscores");
+    throw BadUsage(
+        "\"" + name +
+        "\" is not a valid name; use up to 64 letters, digits, dots, dashes or underscores");
   }
   if (const std::optional<viz::Right> right = viz::read_right(words[2])) {
     const std::string secret = random_secret();

@@ -36,12 +36,11 @@ constexpr std::uint16_t node_port_default = 11000;
 constexpr Duration stop_grace = std::chrono::seconds(1);
 
 constexpr const char* ways_in =
-    "nodes send with `graftd node -vizor http://HOST:8090 ...`, collectors such as Logstash to "
-    "POST "
-    "/log, Filebeat and other Beats agents to the port of -beats. With -docker vizor reads what "
-    "labelled containers write (docker run --label aliyun.logs.NAME=stdout ...), with -tail what "
-    "is in files, among it the JSON logs of Consul, Nomad, Vault and whatever else uses "
-    "hashicorp/raft. The same event on two ways is shown once. The page is at http://HOST:8090/.";
+    "Nodes send events with `graftd node -vizor http://HOST:8090 ...`. Collectors such as Logstash "
+    "use POST /log, and Filebeat and other Beats agents use the -beats port. -docker reads the "
+    "output of labeled containers (docker run --label aliyun.logs.NAME=stdout ...). -tail reads "
+    "files, including the JSON logs of Consul, Nomad, Vault and other programs that use "
+    "hashicorp/raft. Duplicate events are shown once. The web UI is at http://HOST:8090/.";
 
 constexpr const char* examples =
     "graftd vizor serve\n"
@@ -74,59 +73,57 @@ void declare(CLI::App& app, Words& words) {
   app.set_help_flag();
   app.add_option("--addr",
                  words.address,
-                 "where to listen (default 127.0.0.1:8090; with -certs or -insecure that port of "
-                 "all addresses)");
+                 "listen address (default 127.0.0.1:8090; with -certs or -insecure, port 8090 on "
+                 "all interfaces)");
   app.add_flag("--insecure",
                words.insecure,
-               "this network is trusted: serve other machines without encryption");
+               "accept remote connections without TLS; for trusted networks only");
   app.add_option("--tokens",
                  words.tokens,
-                 "let in only who has a token of this file, which `graftd vizor token` writes "
-                 "(default with -certs: vizor-tokens in that folder)")
+                 "require a token from this file, created with `graftd vizor token` (default with "
+                 "-certs: vizor-tokens in that directory)")
       ->type_name("FILE");
-  app.add_option("--assets", words.assets, "serve the page from this directory; for developing it");
+  app.add_option(
+      "--assets", words.assets, "serve the web UI from this directory (for development)");
   app.add_option("--host",
                  words.hosts,
-                 "a name with a dot under which browsers reach vizor; addresses and names without "
-                 "one always work (repeatable)");
+                 "allow browsers to reach vizor under this domain name; IP addresses and names "
+                 "without a dot are always allowed (repeatable)");
   app.add_option("--docker",
                  words.docker,
-                 "follow the labelled containers of the engine at this socket; without a value at "
-                 "DOCKER_HOST or where engines usually are")
+                 "collect the logs of labeled containers from the engine at this socket; without a "
+                 "value, use DOCKER_HOST or the usual socket paths")
       ->expected(0, 1);
-  app.add_flag("--docker-all", words.docker_all, "follow all containers, labelled or not");
+  app.add_flag(
+      "--docker-all", words.docker_all, "collect the logs of all containers, labeled or not");
   app.add_option("--docker-prefix",
                  words.docker_prefix,
-                 "the beginning of the label PREFIX.logs.NAME=stdout (default aliyun)");
-  app.add_option("--beats",
-                 words.beats,
-                 "listen for Beats agents (Lumberjack 2) here; without a value at "
-                 "port 5044")
-      ->expected(0, 1);
+                 "prefix of the container label PREFIX.logs.NAME=stdout (default aliyun)");
   app.add_option(
-      "--tail",
-      words.tails,
-      "[NODE=]FILE: follow this file, from its beginning and when it is renamed, emptied "
-      "or not there yet; lines that name no node are of NODE, or of the file's name; - "
-      "is the standard input (repeatable)");
-  app.add_option("--store",
-                 words.store,
-                 "keep what comes in in files of this directory, and take it up after a restart");
-  app.add_option("--store-mb", words.store_mb, "most that -store keeps (default 2048)");
-  app.add_option("--store-age", words.store_age, "longest that -store keeps (default 24h)");
+         "--beats",
+         words.beats,
+         "listen for Beats agents (Lumberjack 2) on this address; without a value, on port 5044")
+      ->expected(0, 1);
+  app.add_option("--tail",
+                 words.tails,
+                 "[NODE=]FILE: follow this file from its beginning, even if it is rotated, "
+                 "truncated or created later; lines without a node name are attributed to NODE "
+                 "(default: the file name); - is standard input (repeatable)");
+  app.add_option(
+      "--store", words.store, "persist events in this directory and reload them after a restart");
+  app.add_option("--store-mb", words.store_mb, "size limit of -store, in MiB (default 2048)");
+  app.add_option("--store-age", words.store_age, "retention period of -store (default 24h)");
   app.add_option("--compare",
                  words.compare,
-                 "with replay: lay this recorded run beside it (graftd vizor compare)");
+                 "with replay: compare with this recorded run (see graftd vizor compare)");
   app.add_flag("--allow-chaos",
                words.allow_chaos,
-               "let the page kill, pause, cut and delay nodes and write keys; with -certs, or an "
-               "-addr on this "
-               "machine only");
+               "allow the web UI to kill, pause, partition and delay nodes and to write keys; "
+               "requires -certs or a loopback -addr");
   app.add_option("--nodes",
                  words.nodes,
-                 "with -allow-chaos: the nodes that the page may command, as HOST:PORT,... "
-                 "(default: those on this machine that you started with -vizor and this one's "
-                 "address)")
+                 "with -allow-chaos: the nodes that the web UI may control (default: your own "
+                 "local nodes whose -vizor flag points to this vizor)")
       ->type_name("HOST:PORT,...");
   declare_credentials(app, words.credentials);
 }
@@ -143,14 +140,13 @@ void load(viz::VizorServer& server,
           const std::string& recorded) {
   const viz::FileFigures figures = server.replay(recorded);
   if (figures.events == 0) {
-    throw std::runtime_error("there is no event in " + files.front() +
-                             "; vizor replay reads lines as `graftd node -events FILE` writes "
-                             "them, and vizor serve -tail "
-                             "FILE the logs of other programs");
+    throw std::runtime_error("no events found in " + files.front() +
+                             "; vizor replay expects the output of `graftd node -events FILE`; for "
+                             "the logs of other programs, use vizor serve -tail FILE");
   }
-  std::cout << "vizor: replays " << figures.events << " events";
+  std::cout << "vizor: replaying " << figures.events << " events";
   if (figures.unreadable > 0) {
-    std::cout << "; " << figures.unreadable << " lines are no events, the first one is line "
+    std::cout << "; " << figures.unreadable << " lines are not events; the first is line "
               << figures.unreadable_first;
   }
   std::cout << "\n";
@@ -179,7 +175,7 @@ void read_ways(const Words& words, const Environment& environment, viz::VizorOpt
     options.engine = {.socket = socket,
                       .selection = {.prefix = words.docker_prefix, .all = words.docker_all}};
   } else if (words.docker_all) {
-    throw BadUsage("-docker-all: give -docker as well");
+    throw BadUsage("-docker-all: requires -docker");
   }
   if (!words.beats.empty()) {
     const std::string where =
@@ -195,18 +191,18 @@ void read_store(const Words& words, VizorCommand& command) {
     return;
   }
   if (!command.replay.empty()) {
-    throw BadUsage("-store: a recorded run is kept in its file already; leave the flag out");
+    throw BadUsage("-store: cannot be used with replay, because the run is already in a file");
   }
   std::uint64_t megabytes = 0;
   const char* end = words.store_mb.data() + words.store_mb.size();
   const auto read = std::from_chars(words.store_mb.data(), end, megabytes);
   if (read.ec != std::errc() || read.ptr != end || megabytes == 0 || megabytes > megabytes_max) {
-    throw BadUsage("-store-mb: \"" + words.store_mb + "\" is no whole number from 1 to " +
+    throw BadUsage("-store-mb: \"" + words.store_mb + "\" is not an integer from 1 to " +
                    std::to_string(megabytes_max));
   }
   const Duration age = parse_duration("-store-age", words.store_age);
   if (age <= Duration::zero()) {
-    throw BadUsage("-store-age: nothing can be kept for no time; give a duration like 24h");
+    throw BadUsage("-store-age: must be greater than zero, for example 24h");
   }
   viz::EventFilesOptions store{.directory = words.store};
   store.bytes_max = megabytes << 20;
@@ -219,7 +215,7 @@ void read_store(const Words& words, VizorCommand& command) {
 void read_compare(const Words& words, VizorCommand& command) {
   if (!words.compare.empty() && command.replay.empty()) {
     throw BadUsage(
-        "-compare: a live run has no end yet; compare recorded ones: graftd vizor replay RUN "
+        "-compare: only recorded runs can be compared; use: graftd vizor replay RUN "
         "-compare " +
         words.compare);
   }
@@ -232,26 +228,27 @@ void read_access(const Words& words, viz::VizorOptions& options) {
   options.token_file = beside_certs ? (certs / "vizor-tokens").string() : words.tokens;
   if (options.beats && !words.tokens.empty() && certs.empty() && !words.insecure) {
     throw BadUsage(
-        "-beats: agents cannot show a token; add -certs DIR, so that they show a certificate, or "
-        "-insecure to leave their port open");
+        "-beats: agents cannot send a token; add -certs DIR to require client certificates, or "
+        "-insecure to leave their port unauthenticated");
   }
 }
 
 void read_chaos(const Words& words, VizorCommand& command) {
   if (!words.allow_chaos) {
     if (!words.nodes.empty()) {
-      throw BadUsage("-nodes: names whom the page may command; give -allow-chaos as well");
+      throw BadUsage("-nodes: requires -allow-chaos");
     }
     return;
   }
   if (!command.replay.empty()) {
-    throw BadUsage("-allow-chaos: a recorded run has no nodes that could be told anything");
+    throw BadUsage(
+        "-allow-chaos: cannot be used with replay, because a recorded run has no live nodes");
   }
   if (!is_this_machine(command.options.host) && words.credentials.certs.empty()) {
     throw BadUsage(
-        "-allow-chaos: whoever reaches " +
+        "-allow-chaos: anyone who can reach " +
         to_string(HostPort{command.options.host, command.options.port}) +
-        " could kill nodes and write keys; give -certs, or listen on this machine only: add -addr "
+        " could kill nodes and write keys; pass -certs, or listen on loopback only with -addr "
         "127.0.0.1:" +
         std::to_string(command.options.port));
   }
@@ -294,8 +291,8 @@ int serve(const VizorCommand& command) {
   const bool everywhere = options.host == "0.0.0.0" || options.host == "::";
   const HostPort page{everywhere ? "127.0.0.1" : options.host, server.port()};
   const char* scheme = options.certificates ? "https://" : "http://";
-  std::cout << "vizor: the page is at " << scheme << to_string(page) << "/, events go to " << scheme
-            << to_string(HostPort{options.host, server.port()}) << std::endl;
+  std::cout << "vizor: the web UI is at " << scheme << to_string(page) << "/, events go to "
+            << scheme << to_string(HostPort{options.host, server.port()}) << std::endl;
   if (options.beats) {
     std::cout << "vizor: Beats agents send to "
               << to_string(HostPort{options.beats->address.host, server.beats_port()}) << std::endl;
@@ -323,13 +320,12 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
   if (!parsed.positionals.empty() && parsed.positionals.front() == "replay") {
     command.replay.assign(parsed.positionals.begin() + 1, parsed.positionals.end());
     if (command.replay.empty()) {
-      throw BadUsage("replay wants a file of events, for example: graftd vizor replay run.ndjson");
+      throw BadUsage("replay requires an event file, for example: graftd vizor replay run.ndjson");
     }
   } else if (parsed.positionals.size() > 1 ||
              (parsed.positionals.size() == 1 && parsed.positionals.front() != "serve")) {
-    throw BadUsage(
-        "vizor has the commands serve, replay, explain, check, compare, token and lessons; \"" +
-        parsed.positionals.front() + "\" is none");
+    throw BadUsage("unknown command \"" + parsed.positionals.front() +
+                   "\"; use serve, replay, explain, check, compare, token or lessons");
   }
   require_certs_for("-nodes", words.nodes, words.credentials.certs);
   command.credentials = words.credentials;
@@ -343,7 +339,7 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
   command.options.assets_directory = words.assets;
   command.options.hosts = words.hosts;
   if (!command.replay.empty() && !words.tails.empty()) {
-    throw BadUsage("-tail: a recorded run stands still; follow files with vizor serve");
+    throw BadUsage("-tail: cannot be used with replay; follow files with vizor serve");
   }
   read_ways(words, environment, command.options);
   read_access(words, command.options);
@@ -357,16 +353,16 @@ Manual vizor_manual() {
   declare(app, words);
   return {.name = "vizor",
           .operands = "[COMMAND] [flags]",
-          .summary = "the page: collects the nodes' events, checks and shows them",
+          .summary = "web UI: collect, check and visualize the nodes' events",
           .flags = flag_texts(app),
-          .notes = {{"Ways in", ways_in}},
+          .notes = {{"Event sources", ways_in}},
           .examples = examples,
           .commands = {{.name = "serve",
-                        .summary = "show what comes in, live; this is done without a command too",
+                        .summary = "show live events (the default command)",
                         .examples = examples},
                        {.name = "replay",
                         .operands = "FILE...",
-                        .summary = "show a recorded run; - is the standard input",
+                        .summary = "show a recorded run; - is standard input",
                         .examples = "graftd vizor replay run.ndjson"},
                        explain_manual(),
                        check_manual(),

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. They expect the scrape job to be called "graftd". What to do about each
-# is in docs/operations/monitoring.md, where `runbook` leads.
+# Alert rules for Prometheus. They expect the scrape job to be called "graftd". Each `runbook`
+# annotation links to the alert's section in docs/operations/monitoring.md.
 groups:
   - name: graftd
     rules:
@@ -8,7 +8,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
+          summary: '{{ $labels.instance }} is unreachable'
           runbook: docs/operations/monitoring.md#graftdnodedown
 
       - alert: GraftdNoLeader
@@ -16,23 +16,23 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} knows no leader: it can neither write nor read'
+          summary: '{{ $labels.instance }} has no leader: writes and linearizable reads fail'
           runbook: docs/operations/monitoring.md#graftdnoleader
 
       - alert: GraftdLeaderChangesOften
         expr: increase(graftd_leader_changes_total[15m]) > 4
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has seen {{ $value | printf "%.0f" }} leaders in 15 minutes'
+          summary: '{{ $labels.instance }} has seen {{ $value | printf "%.0f" }} leader changes in 15 minutes'
           runbook: docs/operations/monitoring.md#graftdleaderchangesoften
 
-      - alert: GraftdMemberAway
+      - alert: GraftdMemberDown
         expr: graftd_peer_up == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: 'the leader {{ $labels.instance }} does not hear {{ $labels.peer }}'
-          runbook: docs/operations/monitoring.md#graftdmemberaway
+          summary: 'the leader {{ $labels.instance }} cannot reach {{ $labels.peer }}'
+          runbook: docs/operations/monitoring.md#graftdmemberdown
 
       - alert: GraftdMemberLags
         expr: graftd_peer_lag_entries > 5000 and graftd_peer_up == 1
@@ -47,7 +47,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'the disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for one write in a hundred'
+          summary: 'p99 fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}'
           runbook: docs/operations/monitoring.md#graftddiskslow
 
       - alert: GraftdDiskFillsUp
@@ -55,7 +55,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B left for its data'
+          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space'
           runbook: docs/operations/monitoring.md#graftddiskfillsup
 
       - alert: GraftdRequestsFail
@@ -65,7 +65,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} fails {{ $value | printf "%.1f" }} requests a second: {{ $labels.code }}'
+          summary: '{{ $labels.instance }} fails {{ $value | printf "%.1f" }} requests per second: {{ $labels.code }}'
           runbook: docs/operations/monitoring.md#graftdrequestsfail
 
       - alert: GraftdQueueFillsUp
@@ -75,12 +75,12 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.queue }} of {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit'
+          summary: 'queue {{ $labels.queue }} on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit'
           runbook: docs/operations/monitoring.md#graftdqueuefillsup
 
       - alert: GraftdMessagesRefused
         expr: increase(graftd_peer_refused_messages_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} was sent messages that no sound member sends'
+          summary: '{{ $labels.instance }} rejected invalid peer messages'
           runbook: docs/operations/monitoring.md#graftdmessagesrefused

@@ -16,7 +16,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: 'node0:11000'}
             exp_annotations:
-              summary: 'node0:11000 knows no leader: it can neither write nor read'
+              summary: 'node0:11000 has no leader: writes and linearizable reads fail'
               runbook: docs/operations/monitoring.md#graftdnoleader
 
   - name: a disk is slow when one write in a hundred takes too long
@@ -40,7 +40,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: slow}
             exp_annotations:
-              summary: 'the disk of slow takes 190ms for one write in a hundred'
+              summary: 'p99 fsync latency on slow is 190ms'
               runbook: docs/operations/monitoring.md#graftddiskslow
 
   - name: a queue is told with its name, whatever it counts
@@ -64,11 +64,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, queue: requests}
             exp_annotations:
-              summary: 'requests of a is at 97.66% of its limit'
+              summary: 'queue requests on a is at 97.66% of its limit'
               runbook: docs/operations/monitoring.md#graftdqueuefillsup
           - exp_labels: {severity: warning, instance: a, queue: log}
             exp_annotations:
-              summary: 'log of a is at 92% of its limit'
+              summary: 'queue log on a is at 92% of its limit'
               runbook: docs/operations/monitoring.md#graftdqueuefillsup
 
   - name: a client that asks for nonsense is no failure of the cluster
@@ -84,5 +84,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, code: no_quorum}
             exp_annotations:
-              summary: 'a fails 2.0 requests a second: no_quorum'
+              summary: 'a fails 2.0 requests per second: no_quorum'
               runbook: docs/operations/monitoring.md#graftdrequestsfail

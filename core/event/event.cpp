@@ -132,9 +132,7 @@ About about(const event::QuorumCheck& it) {
                : About{"quorum.check", "raft", "warn"};
 }
 
-void write(Fields& d, const event::QuorumCheck& it) {
-  d.flag("ok", it.ok).nodes("heard", it.heard);
-}
+void write(Fields& d, const event::QuorumCheck& it) { d.flag("ok", it.ok).nodes("acks", it.heard); }
 
 About about(const event::Transfer&) { return {"transfer", "raft", "info", Trace::news}; }
 
@@ -278,7 +276,7 @@ void write(Fields& d, const event::Apply& it) {
   }
 }
 
-About about(const event::Decide&) { return {"decide", "store", "debug", Trace::full}; }
+About about(const event::Decide&) { return {"txn.apply", "store", "debug", Trace::full}; }
 
 void write_key(Fields& fields, const event::KeyWritten& it) {
   fields.text("key", it.key).value(it.value, it.value_bytes);
@@ -286,13 +284,13 @@ void write_key(Fields& fields, const event::KeyWritten& it) {
     fields.number("lease", it.lease.value);
   }
   if (it.is_gone) {
-    fields.flag("gone", true);
+    fields.flag("deleted", true);
   }
 }
 
 void write(Fields& d, const event::Decide& it) {
   d.index("index", it.index).digest("h", it.chain).number("rev", it.revision.value);
-  d.flag("held", it.held);
+  d.flag("succeeded", it.held);
   d.list("keys", it.keys, [&](const event::KeyWritten& key) {
     d.nested([&](Fields& fields) { write_key(fields, key); });
   });
@@ -305,7 +303,7 @@ void write(Fields& d, const event::Decide& it) {
     });
   }
   if (!it.ended.empty()) {
-    d.numbers("ended", it.ended);
+    d.numbers("revoked_leases", it.ended);
   }
 }
 
@@ -333,7 +331,7 @@ void write(Fields& d, const event::ClientAsk& it) {
 About about(const event::ReadIndex&) { return {"read.index", "raft", "debug", Trace::full}; }
 
 void write(Fields& d, const event::ReadIndex& it) {
-  d.text("op", it.op).index("index", it.index).text("how", "quorum").nodes("heard", it.heard);
+  d.text("op", it.op).index("index", it.index).text("how", "quorum").nodes("acks", it.heard);
 }
 
 About about(const event::ClientAnswer&) { return {"client.resp", "http", "debug", Trace::full}; }
@@ -342,7 +340,7 @@ void write(Fields& d, const event::ClientAnswer& it) {
   d.text("op", it.op).text("status", it.status).index("index", it.index);
   d.value(it.value, it.value.size()).signed_number("us", it.us);
   if (!it.watched.empty()) {
-    d.list("told", it.watched, [&](const auto& change) {
+    d.list("watch_events", it.watched, [&](const auto& change) {
       d.nested([&](Fields& fields) {
         fields.text("key", change.first).number("rev", change.second.value);
       });

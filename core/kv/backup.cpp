@@ -103,7 +103,7 @@ BackupFlaw BackupReader::read(std::string_view bytes, const Take& take) {
   rest_ += bytes;
   if (!began_) {
     if (!rest_.starts_with(first_line.substr(0, rest_.size()))) {
-      return "this is no backup of graftd";
+      return "not a graftd backup";
     }
     if (rest_.size() < first_line.size()) {
       return std::nullopt;
@@ -129,7 +129,7 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::next_pa
   }
   if (ended_) {
     if (rest_.find_first_not_of('\0') != std::string::npos) {
-      return "something follows behind the end";
+      return "unexpected data after the end of the backup";
     }
     rest_.clear();  // what is filled up with zeros: etcd's clients want certain sizes
     return Waits{};
@@ -140,7 +140,7 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::next_pa
     return Waits{};
   }
   if (!size.ok() || bytes > part_bytes_max) {
-    return "a part has no length that graftd writes";
+    return "a chunk has an invalid length";
   }
   const std::size_t before = rest_.size() - size.left();
   if (size.left() < bytes + sizeof(std::uint64_t)) {
@@ -150,7 +150,7 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::next_pa
   ByteReader sum(std::string_view(rest_).substr(before + bytes));
   sum_ = digest_of(payload, sum_);
   if (sum.fixed64() != sum_.value) {
-    return "a part does not match its checksum";
+    return "a chunk does not match its checksum";
   }
   rest_.erase(0, before + bytes + sizeof(std::uint64_t));
   return decode(payload);
@@ -166,7 +166,7 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::decode(
     has_head_ = true;
     revision_ = head.revision;
     if (revision_ == Revision{} || revision_.value >= json_safe_limit) {
-      return "its revision is out of range";
+      return "the backup's revision is out of range";
     }
     state_ = in.ok() ? share_of(head) : 0;
     part = std::move(head);
@@ -184,7 +184,7 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::decode(
   } else if (kind == PieceKind::end && has_head_) {
     const BackupEnd end{.keys = in.number(), .digest = {in.fixed64()}};
     if (end.keys != keys_ || end.digest.value != state_) {
-      return "its keys do not add up to what was saved";
+      return "the keys do not match the backup's recorded totals";
     }
     ended_ = true;
     part = end;
@@ -192,13 +192,13 @@ std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::decode(
     in.fail();
   }
   if (!in.finished()) {
-    return "a part cannot be read; a newer graftd may have written it";
+    return "a chunk cannot be decoded; a newer graftd may have written it";
   }
   return part;
 }
 
 BackupFlaw BackupReader::finish() const {
-  return ended_ ? BackupFlaw() : began_ ? "its end is missing" : "this is no backup of graftd";
+  return ended_ ? BackupFlaw() : began_ ? "the backup is truncated" : "not a graftd backup";
 }
 
 }  // namespace graftd

@@ -21,23 +21,22 @@ std::string named(const SessionKey& key) { return key.client + ":" + std::to_str
 
 Sessions::Denied ended(const SessionKey& key) {
   return {"the session of client " + key.client +
-          " has ended, because it was idle for long or too many others came; whether " +
-          named(key) +
-          " was carried out before is not known any more: read, and go on under another client "
-          "name"};
+          " has expired or was evicted, so it is unknown whether " + named(key) +
+          " was applied earlier; read the keys to check, then use a new client name"};
 }
 
 Sessions::Denied too_old(const SessionKey& key, std::uint64_t highest) {
-  return {"sequence number " + std::to_string(key.sequence) + " of client " + key.client +
-          " is too old: the last one is " + std::to_string(highest) + " and only the last " +
-          std::to_string(Sessions::sequences_kept) +
-          " are remembered, so whether it was carried out is not known any more; it was not now"};
+  return {
+      "sequence number " + std::to_string(key.sequence) + " of client " + key.client +
+      " is too old: the latest is " + std::to_string(highest) + " and only the last " +
+      std::to_string(Sessions::sequences_kept) +
+      " are kept, so it is unknown whether it was applied earlier; this attempt was not applied"};
 }
 
 Sessions::Denied other_write(const SessionKey& key) {
   return {named(key) +
-          " was used for another write before; this one was not carried out: give each write a "
-          "sequence number of its own"};
+          " was already used for a different write; this write was not applied: use a new sequence "
+          "number for each write"};
 }
 
 }  // namespace

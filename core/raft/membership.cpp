@@ -31,7 +31,7 @@ std::optional<std::string> Raft::change_refusal() const {
     return "the leader has not committed an entry of its own term yet";
   }
   if (configuration_index() > commit_) {
-    return "another change of the membership is under way";
+    return "another membership change is in progress";
   }
   if (disk_space_ != DiskSpace::enough) {
     return "the leader's disk is full";
@@ -50,7 +50,7 @@ std::optional<std::string> Raft::quorum_refusal(const Configuration& wanted, Ins
       }));
   if (answering < majority_of(voters.size())) {
     return "only " + std::to_string(answering) + " of the " + std::to_string(voters.size()) +
-           " voters that would be left answer, fewer than a majority";
+           " remaining voters are reachable, which is not a quorum";
   }
   return std::nullopt;
 }

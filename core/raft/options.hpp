@@ -51,7 +51,7 @@ struct Options {
   // refused with `busy`.
   std::uint64_t log_bytes_max = 512 << 20;
   // Of the file system with the data, in bytes. Less than this is kept for votes and for what
-  // others commit: the leader hands over and refuses writes with `read_only_disk` until twice this
+  // others commit: the leader hands over and refuses writes with `no_space` until twice this
   // is free. 0: as long as a byte can be written.
   std::uint64_t disk_reserve = 64 << 20;
   // Of the state in one message; at least one key is sent. One message is under way to a peer.

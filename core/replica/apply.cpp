@@ -30,11 +30,11 @@ FirstDecision summary_of(const Decision& decision, Revision revision, bool chang
 Refused Replica::State::refusal_of_flaw(Flaw flaw) const {
   switch (flaw) {
     case Flaw::lease_missing:
-      return {ErrorCode::not_found, "there is no such lease; nothing was written"};
+      return {ErrorCode::not_found, "lease not found; nothing was written"};
     case Flaw::lease_taken:
-      return {ErrorCode::conflict, "there is a lease of that number already; nothing was written"};
+      return {ErrorCode::conflict, "a lease with this ID already exists; nothing was written"};
     case Flaw::key_missing:
-      return {ErrorCode::key_missing, "there is no such key; nothing was written"};
+      return {ErrorCode::key_missing, "key not found; nothing was written"};
     case Flaw::not_yet:
       return future_refusal({});
     case Flaw::compacted:
@@ -46,16 +46,16 @@ Refused Replica::State::refusal_of_flaw(Flaw flaw) const {
     case Flaw::none:
       break;
   }
-  return {
-      ErrorCode::bad_request,
-      "no more than " + std::to_string(erased_max) +
-          " keys can go at once, be compared by a transaction, or be tied to one lease; nothing "
-          "was written. Delete many in parts, with a limit"};
+  return {ErrorCode::bad_request,
+          "no more than " + std::to_string(erased_max) +
+              " keys can be deleted at once, compared by a transaction or attached to one lease; "
+              "nothing was written. Delete large ranges in batches, with a limit"};
 }
 
 Refused Replica::State::stale_auth_refusal() {
-  return {ErrorCode::auth_changed,
-          "users or roles changed while the request was under way; it had no effect, so try again"};
+  return {
+      ErrorCode::auth_changed,
+      "users or roles changed while the request was in progress; it had no effect, so try again"};
 }
 
 void Replica::State::apply_committed(Turn& turn) {
@@ -97,8 +97,8 @@ void Replica::State::answer_proposed(Turn& turn, const Entry& entry, const Outco
       answer(turn,
              *ticket,
              Refused{ErrorCode::not_leader,
-                     "this server lost leadership before the write was replicated; it was not "
-                     "carried out"});
+                     "this server lost leadership before the write was replicated; the write was "
+                     "not applied"});
     } else if (renewal != nullptr && std::holds_alternative<Applied>(outcome)) {
       answer(turn, *ticket, outcome_of_renewal(renewal->lease));
     } else {
@@ -143,10 +143,10 @@ Outcome Replica::State::repeat(const KeyTransaction& transaction,
   std::optional<Decision> decision = values.decide_again(transaction, first);
   if (!decision) {
     return Refused{ErrorCode::compacted,
-                   "it was carried out before, when its condition " +
-                       std::string(first.held ? "held" : "did not hold") +
+                   "the transaction was already applied: its comparisons " +
+                       std::string(first.held ? "succeeded" : "failed") +
                        ", and the store was at revision " + std::to_string(first.revision.value) +
-                       " then; what it read or deleted is not known any more"};
+                       "; the results of its reads and deletes are no longer available"};
   }
   return Decided{repeated.index, first.revision, *std::move(decision)};
 }

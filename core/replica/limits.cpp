@@ -16,7 +16,7 @@ constexpr Duration lease_time_min = std::chrono::seconds(1);
 constexpr Duration lease_time_max = std::chrono::seconds(9'000'000'000);  // as in etcd
 
 std::string limit_sentence(std::string_view what, std::uint64_t have, std::uint64_t most) {
-  return std::string(what) + " has " + std::to_string(have) + ", the limit is " +
+  return std::string(what) + " is " + std::to_string(have) + ", the limit is " +
          std::to_string(most);
 }
 
@@ -99,17 +99,16 @@ std::optional<Refused> Replica::State::refusal_of(const Request& request) const 
   if (watch != nullptr && watches.size() >= options.watches_max) {
     return Refused{ErrorCode::busy,
                    "this server has " + std::to_string(watches.size()) +
-                       " watches, and takes no more; ask another one"};
+                       " watches, which is the limit; use another member"};
   }
   if (waiting.size() - watches.size() >= options.requests_max ||
       waiting.bytes() + weight_of(request) > options.request_bytes_max) {
-    return Refused{ErrorCode::busy, "too many requests are waiting here; try again later"};
+    return Refused{ErrorCode::busy, "too many pending requests on this server; try again later"};
   }
   if (const auto* put = std::get_if<PutRequest>(&request)) {
     if (put->pairs.size() > options.pairs_max) {
-      return Refused{
-          ErrorCode::bad_request,
-          limit_sentence("the request's list of pairs", put->pairs.size(), options.pairs_max)};
+      return Refused{ErrorCode::bad_request,
+                     limit_sentence("the number of pairs", put->pairs.size(), options.pairs_max)};
     }
     for (const KeyValue& pair : put->pairs) {
       if (std::optional<Refused> refusal = refusal_of_pair(pair)) {
@@ -126,19 +125,21 @@ std::optional<Refused> Replica::State::refusal_of(const Request& request) const 
 std::optional<Refused> Replica::State::refusal_of_pair(const KeyValue& pair) const {
   if (pair.key.size() > options.key_bytes_max) {
     return Refused{ErrorCode::bad_request,
-                   limit_sentence("a key", pair.key.size(), options.key_bytes_max)};
+                   limit_sentence("the key size in bytes", pair.key.size(), options.key_bytes_max)};
   }
   if (pair.value.size() > options.value_bytes_max) {
-    return Refused{ErrorCode::bad_request,
-                   limit_sentence("a value", pair.value.size(), options.value_bytes_max)};
+    return Refused{
+        ErrorCode::bad_request,
+        limit_sentence("the value size in bytes", pair.value.size(), options.value_bytes_max)};
   }
   return std::nullopt;
 }
 
 std::optional<Refused> Replica::State::refusal_of_transaction(const KeyTransaction& it) const {
   if (const std::size_t parts = parts_of(it); parts > options.pairs_max) {
-    return Refused{ErrorCode::bad_request,
-                   limit_sentence("the transaction's list of parts", parts, options.pairs_max)};
+    return Refused{
+        ErrorCode::bad_request,
+        limit_sentence("the number of comparisons and operations", parts, options.pairs_max)};
   }
   for (const std::vector<Operation>* operations : {&it.then, &it.otherwise}) {
     for (const Operation& operation : *operations) {
@@ -165,7 +166,7 @@ std::optional<Refused> Replica::State::refusal_of_operation(const Operation& ope
   }
   const auto* grant = std::get_if<GrantLease>(&operation);
   if (grant != nullptr && (grant->time < lease_time_min || grant->time > lease_time_max)) {
-    return Refused{ErrorCode::bad_request, "a lease lasts from 1 s to 285 years"};
+    return Refused{ErrorCode::bad_request, "the TTL of a lease must be from 1 s to 285 years"};
   }
   return std::nullopt;
 }

@@ -100,7 +100,7 @@ void Replica::State::pursue_join(Turn& turn, Ticket ticket, const JoinRequest& j
            ticket,
            Refused{ErrorCode::conflict,
                    "address " + join.raft_address + " belongs to member " + holder->text +
-                       ", which answers there; use another address"});
+                       ", which is running there; use another address"});
     return;
   }
   const Member wanted = member_for(join, known, raft.joins_since(join.id, join.directory));
@@ -124,8 +124,8 @@ void Replica::State::pursue_join(Turn& turn, Ticket ticket, const JoinRequest& j
       answer(turn,
              ticket,
              Refused{ErrorCode::unavailable,
-                     "server " + join.id.text + " comes with another data directory: " + *reason +
-                         "; try again when they do"});
+                     "server " + join.id.text + " is rejoining with a different data directory: " +
+                         *reason + "; try again when more voters are reachable"});
       return;
     }
   }
@@ -140,12 +140,13 @@ void Replica::State::refuse_second(Turn& turn, Ticket ticket, const JoinRequest&
   if (member != nullptr && *member->heard <= asked + options.heartbeat_interval) {
     return;
   }
-  answer(turn,
-         ticket,
-         Refused{ErrorCode::conflict,
-                 "there is a member " + join.id.text + " at " +
-                     raft.configuration().find(join.id)->raft_address +
-                     ", and it runs; give the new server another -id, or stop that one first"});
+  answer(
+      turn,
+      ticket,
+      Refused{
+          ErrorCode::conflict,
+          "member " + join.id.text + " at " + raft.configuration().find(join.id)->raft_address +
+              " is already running; give the new server another -id, or stop that member first"});
 }
 
 // A server that hangs was heard a moment ago, and is counted all the same. So those on whom the
@@ -233,7 +234,7 @@ void Replica::State::pursue_handover(Turn& turn) {
       answer(turn,
              ticket,
              Refused{ErrorCode::unavailable,
-                     "the successor did not take over in time; this server goes on leading"});
+                     "the leadership transfer timed out; this server is still the leader"});
     } else if (raft.leader()) {
       answer(turn, ticket, Applied{raft.commit()});
     }

@@ -189,8 +189,8 @@ void Replica::State::on_peer_link(Turn& turn, const PeerLink& link) {
     } else {
       answer(turn,
              ticket,
-             Unknown{"the connection to the leader broke while it had the request; it may or may "
-                     "not have been carried out"});
+             Unknown{"the connection to the leader was lost during the request; it may or may not "
+                     "have been applied"});
     }
   }
 }

@@ -141,7 +141,7 @@ void Replica::State::dispatch(Turn& turn, Ticket ticket) {
     return;
   }
   if (waiting.at(ticket).origin) {
-    answer(turn, ticket, Refused{ErrorCode::not_leader, "this server does not lead"});
+    answer(turn, ticket, Refused{ErrorCode::not_leader, "this server is not the leader"});
     return;
   }
   if (now.leader) {
@@ -202,7 +202,7 @@ void Replica::State::lead(Turn& turn, Ticket ticket) {
               answer(turn,
                      ticket,
                      Refused{ErrorCode::conflict,
-                             "no other voter that answers could take over leadership"});
+                             "no other reachable voter can take over leadership"});
             }
           },
           [&](const MembersRequest&) { answer(turn, ticket, members_report(turn.now.mono)); },
@@ -234,15 +234,15 @@ void Replica::State::propose(Turn& turn, Ticket ticket, const Command& command) 
     answer(turn,
            ticket,
            Refused{ErrorCode::busy,
-                   "the log has reached its limit because snapshots do not keep up; is the disk "
-                   "too slow?"});
+                   "the Raft log has reached its size limit because snapshots do not keep up; "
+                   "check the disk latency"});
     return;
   }
   if (raft.uncommitted_bytes() >= options.uncommitted_bytes_max) {
     answer(turn,
            ticket,
            Refused{ErrorCode::busy,
-                   "too much is waiting to be replicated; are a majority of the servers up?"});
+                   "too many uncommitted writes; check that a majority of the voters is running"});
     return;
   }
   const WaitingRequest& request = waiting.at(ticket);
@@ -303,7 +303,7 @@ void Replica::State::answer(Turn& turn, Ticket ticket, Outcome outcome) {
       outcome = Applied{raft.configuration_index()};  // the earlier attempt has removed the member
     } else {
       // Only of this attempt it is sure that it was not carried out (catalogue K3).
-      outcome = Unknown{"an earlier attempt may have been carried out; the last one was not: " +
+      outcome = Unknown{"an earlier attempt may have been applied; the last one was not: " +
                         refused->message};
     }
   }
@@ -338,26 +338,29 @@ Outcome Replica::State::outcome_at_deadline(const WaitingRequest& request) const
                            std::holds_alternative<phase::Forwarded>(request.phase) ||
                            request.may_be_done;
   if (may_be_done && !changes_nothing(request.request)) {
-    return Unknown{"no majority confirmed the change in time; it may still be carried out"};
+    return Unknown{"timed out waiting for a quorum to commit the change; it may still be applied"};
   }
   if (std::holds_alternative<phase::Changing>(request.phase)) {
     const auto* join = std::get_if<JoinRequest>(&request.request);
     if (join != nullptr && raft.configuration().contains(join->id)) {
-      return Unknown{"server " + join->id.text +
-                     " is a member now, but could not be reached, or did not catch up, in time; it "
-                     "will be counted as soon as it has. If it is not to come, remove it"};
+      return Unknown{
+          "server " + join->id.text +
+          " is now a member, but was unreachable or did not catch up before the timeout; it counts "
+          "toward the quorum once it has caught up. Remove it if it will not return"};
     }
     return Refused{ErrorCode::unavailable,
-                   "the server could not be reached, or did not catch up, in time; the quorum is "
-                   "as it was"};
+                   "the server was unreachable or did not catch up before the timeout; the quorum "
+                   "is unchanged"};
   }
   if (std::holds_alternative<phase::HandingOver>(request.phase)) {
-    return Refused{ErrorCode::unavailable, "no other server has taken over leadership in time"};
+    return Refused{ErrorCode::unavailable,
+                   "the leadership transfer timed out; no other server took over"};
   }
-  return Refused{ErrorCode::no_quorum,
-                 stand.leads || stand.leader
-                     ? "no majority of the servers confirmed the leader in time"
-                     : "no leader was known in time; are a majority of the servers up?"};
+  return Refused{
+      ErrorCode::no_quorum,
+      stand.leads || stand.leader
+          ? "timed out waiting for a quorum to confirm the leader"
+          : "timed out waiting for a leader; check that a majority of the voters is running"};
 }
 
 }  // namespace graftd

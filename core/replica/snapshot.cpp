@@ -249,8 +249,8 @@ void Replica::State::give_up_proposed(Turn& turn) {
     } else {
       answer(turn,
              ticket,
-             Unknown{"this server got the state after the change from another one; it may or may "
-                     "not have been carried out"});
+             Unknown{"this server installed a snapshot while the request was pending; it may or "
+                     "may not have been applied"});
     }
   }
 }

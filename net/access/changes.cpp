@@ -23,8 +23,8 @@ Admission refusal_of_change(Visit& visit, const Roster& before, const Roster& af
   if (!before.closed && !visit.has_client_certificate()) {
     return visit.refuse({ErrorCode::conflict,
                          "until authentication is enabled, changing users, roles and tokens "
-                         "requires a client certificate; `graftd cert new -client NAME` makes one, "
-                         "and -certs gives certificates to nodes and clients"});
+                         "requires a client certificate; create one with `graftd cert new -client "
+                         "NAME`, and pass -certs to nodes and clients"});
   }
   return lockout_of(before, after, visit.user());
 }
@@ -49,7 +49,7 @@ void write_roster(const Errand& errand,
     const auto* decided = std::get_if<Decided>(&answer.outcome);
     if (decided == nullptr) {
       if (std::holds_alternative<Unknown>(answer.outcome)) {
-        errand.visit->audit("may have " + what);
+        errand.visit->audit("outcome unknown: " + what);
       }
       return errand.fail(answer.outcome);
     }
@@ -78,7 +78,7 @@ std::string password_hash_of(const Roster& roster, const std::string& user) {
   return found == roster.users.end() ? "" : found->second.password_hash;
 }
 
-Refused wrong_login() { return {ErrorCode::unauthenticated, "the name or the password is wrong"}; }
+Refused wrong_login() { return {ErrorCode::unauthenticated, "invalid user name or password"}; }
 
 // To who has told the password of which `hash` is.
 void give_login(const Errand& errand, const Login& login, const std::string& hash, TakeToken done) {
@@ -134,7 +134,8 @@ void change_roster(const Errand& errand, RosterEdit edit, std::function<void()> 
     });
     write_roster(errand, before, after, done, [=] {
       if (outlets_of(errand).now() >= errand.deadline) {
-        return errand.fail(Refused{ErrorCode::busy, "others change users too; try again"});
+        return errand.fail(
+            Refused{ErrorCode::busy, "users or roles were changed concurrently; try again"});
       }
       change_roster(errand, edit, done);
     });
@@ -145,7 +146,7 @@ void hash_password(const Errand& errand,
                    std::string password,
                    std::function<void(const std::string& hash)> done) {
   if (password.size() < password_bytes_min || password.size() > password_bytes_max) {
-    return errand.fail(Refused{ErrorCode::bad_request, "a password has 8 to 1024 bytes"});
+    return errand.fail(Refused{ErrorCode::bad_request, "a password must be 8 to 1024 bytes long"});
   }
   hash_slowly(errand, std::move(password), std::move(done));
 }
@@ -171,8 +172,9 @@ void log_in(const Errand& errand, Login login, TakeToken done) {
   errand.visit->gate().search(unless_refused(errand, [=] {
     Gate& gate = errand.visit->gate();
     if (!gate.in_force().roster.closed) {
-      return errand.fail(Refused{ErrorCode::conflict,
-                                 "this cluster has no administrator, so it asks nobody to log in"});
+      return errand.fail(
+          Refused{ErrorCode::conflict,
+                  "authentication is not enabled because this cluster has no administrator"});
     }
     const std::string hash = password_hash_of(gate.in_force().roster, login.user);
     errand.visit->become(hash.empty() ? "" : login.user);  // what is no name may be a password

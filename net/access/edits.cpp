@@ -17,7 +17,7 @@ std::optional<Refused> flaw_of_name(const std::string& name) {
            std::string_view("._-@:").find(c) != std::string_view::npos;
   };
   if (name.empty() || name.size() > name_bytes_max || !std::ranges::all_of(name, belongs)) {
-    return Refused{ErrorCode::bad_request, "a name has 1 to 64 letters, digits and . _ - @ :"};
+    return Refused{ErrorCode::bad_request, "a name must be 1 to 64 letters, digits or . _ - @ :"};
   }
   return std::nullopt;
 }
@@ -25,11 +25,11 @@ std::optional<Refused> flaw_of_name(const std::string& name) {
 Refused there_is_no(const std::string& kind, const std::string& name) {
   return {ErrorCode::not_found,
           "there is no " + kind + " " + name.substr(0, name_bytes_max) + "; `graftd client " +
-              kind + " list` tells which there are"};
+              kind + " list` lists them"};
 }
 
 Refused is_built_in(const std::string& role) {
-  return {ErrorCode::conflict, "the role " + role + " is built in, and stays as it is"};
+  return {ErrorCode::conflict, "the role " + role + " is built in and cannot be changed"};
 }
 
 std::string text_of(const Rights& rights) {
@@ -59,7 +59,8 @@ std::string differences_in(const ByName& before, const ByName& after, const std:
   for (const auto& [name, one] : after) {
     const auto was = before.find(name);
     if (was == before.end() || was->second != one) {
-      text += (was == before.end() ? "; made " : "; changed ") + kind + " " + name + text_of(one);
+      text +=
+          (was == before.end() ? "; created " : "; changed ") + kind + " " + name + text_of(one);
     }
   }
   for (const auto& [name, one] : before) {
@@ -118,7 +119,7 @@ std::optional<Refused> remove_role(Roster& roster, const std::string& name) {
 
 std::optional<Refused> add_token(Roster& roster, const std::string& id, const AccessToken& token) {
   if (!roster.users.contains(token.user)) {
-    return Refused{ErrorCode::not_found, "there is no such user; name a role, and one is made"};
+    return Refused{ErrorCode::not_found, "user not found; specify a role to create the user"};
   }
   std::set<std::pair<std::optional<WallInstant>, std::string>> logins;
   for (const auto& [other_id, other] : roster.tokens) {
@@ -141,8 +142,9 @@ std::optional<Refused> lockout_of(const Roster& before,
                                   const Roster& after,
                                   const std::string& by) {
   if (after.closed && !has_administrator(after)) {
-    return Refused{ErrorCode::conflict,
-                   "that would leave the cluster without an administrator; make another one first"};
+    return Refused{
+        ErrorCode::conflict,
+        "the change would leave the cluster without an administrator; create another one first"};
   }
   const auto gets_in = [&](const auto& user) {
     const auto is_own = [&](const auto& token) { return token.second.user == user.first; };
@@ -152,8 +154,8 @@ std::optional<Refused> lockout_of(const Roster& before,
   };
   if (after.closed && !before.closed && std::ranges::none_of(after.users, gets_in)) {
     return Refused{ErrorCode::conflict,
-                   "the first administrator closes the cluster, and this one has no way in; "
-                   "`graftd client token new NAME -role admin` makes one who has"};
+                   "creating the first administrator enables authentication, but this one has no "
+                   "credentials; use `graftd client token new NAME -role admin`"};
   }
   return std::nullopt;
 }
@@ -163,7 +165,7 @@ std::string differences_of(const Roster& before, const Roster& after) {
                      differences_in(before.users, after.users, "user") +
                      differences_in(before.tokens, after.tokens, "token");
   if (before.closed != after.closed) {
-    text += after.closed ? "; closed the cluster" : "; opened the cluster to everybody";
+    text += after.closed ? "; enabled authentication" : "; disabled authentication";
   }
   return text.erase(0, 2);
 }

@@ -10,7 +10,7 @@ namespace graftd {
 namespace {
 
 Refused crowded() {
-  return {ErrorCode::busy, "too many tokens and passwords wait to be tried; try again later"};
+  return {ErrorCode::busy, "too many authentication attempts are pending; try again later"};
 }
 
 // The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
@@ -47,7 +47,8 @@ const RosterInForce& Gate::in_force() {
 void Gate::ask(Visit* visit, Request&& request, Instant deadline, AskedBy&& by, TakeAnswer&& done) {
   const bool reaches_roster = visit != nullptr && visit->need() == Need::admin;
   if (!reaches_roster && !keep_off_roster(request)) {
-    return answer({ErrorCode::bad_request, "a key has at least one character"}, std::move(done));
+    return answer({ErrorCode::bad_request, "a key must have at least one character"},
+                  std::move(done));
   }
   draw_lease_id(request);
   if (visit == nullptr) {
@@ -68,7 +69,8 @@ void Gate::confirm(Instant deadline, TakeAdmission done) {
     } else if (const auto* refused = std::get_if<Refused>(&answer.outcome)) {
       return done(*refused);
     } else if (!std::holds_alternative<Missing>(answer.outcome)) {
-      return done(Refused{ErrorCode::no_quorum, "no leader has told in time who may do what"});
+      return done(Refused{ErrorCode::no_quorum,
+                          "timed out waiting for a leader to confirm the current permissions"});
     }
     warden_.note_caught_up();
     done(std::nullopt);

@@ -128,7 +128,7 @@ std::string text_of(const KeyRange& keys) {
   }
   std::string text = keys == only(keys.from)             ? ""
                      : keys == beginning_with(keys.from) ? "all keys that begin with "
-                                                         : "all of the range that begins at ";
+                                                         : "the whole range that begins at ";
   append_json_string(text, keys.from.substr(0, shown_bytes_max));
   return text;
 }
@@ -178,7 +178,7 @@ std::optional<std::string> trespass_of(const Rights& rights, const KeyReach& rea
   }
   const bool holds_lease = reach.grants_lease || (!reach.leases.empty() && !reach.shows_leases);
   if (holds_lease && !rights.admin && std::ranges::none_of(rights.grants, &KeyGrant::write)) {
-    return "hold leases, which is for those who write";
+    return "use leases, which requires write permission";
   }
   return std::nullopt;
 }

@@ -31,35 +31,37 @@ bool is_enough(const Rights& rights, Need need) {
 
 Refused stranger() {
   return {ErrorCode::unauthenticated,
-          "this cluster wants to know who asks; show a certificate (-certs), or send a token "
+          "authentication required; use a client certificate (-certs) or send a token "
           "(GRAFTD_TOKEN, `graftd client login`, or Authorization: Bearer ID.SECRET)"};
 }
 
 Refused worthless_token() {
   return {ErrorCode::unauthenticated,
-          "the token is wrong, was revoked, or has ended; `graftd client login` or an "
-          "administrator gives a new one"};
+          "the token is invalid, revoked or expired; run `graftd client login` or ask an "
+          "administrator for a new one"};
 }
 
 Refused may_not(const std::string& user, const std::string& what) {
   return {ErrorCode::forbidden,
-          user + " may not " + what + "; an administrator can give a role that may"};
+          user + " may not " + what + "; ask an administrator for a role with this permission"};
 }
 
 // What the route alone does not tell the audit. Empty: nothing.
 std::string act_of(const Request& request) {
   return std::visit(
-      overloaded{
-          [](const JoinRequest& it) { return "have " + it.id.text + " at " + it.raft_address; },
-          [](const RemoveRequest& it) { return "remove " + it.id.text; },
-          [](const PromoteRequest& it) { return "make " + it.id.text + " a voter"; },
-          [](const TransferRequest& it) {
-            return "let " + (it.to ? it.to->text : "another member") + " lead";
-          },
-          [](const CompactRequest& it) {
-            return "compact up to " + (it.to ? std::to_string(it.to->value) : "now");
-          },
-          [](const auto&) { return std::string(); }},
+      overloaded{[](const JoinRequest& it) {
+                   return "add member " + it.id.text + " at " + it.raft_address;
+                 },
+                 [](const RemoveRequest& it) { return "remove " + it.id.text; },
+                 [](const PromoteRequest& it) { return "promote " + it.id.text + " to voter"; },
+                 [](const TransferRequest& it) {
+                   return "make " + (it.to ? it.to->text : "another member") + " the leader";
+                 },
+                 [](const CompactRequest& it) {
+                   return "compact up to " +
+                          (it.to ? std::to_string(it.to->value) : "the current revision");
+                 },
+                 [](const auto&) { return std::string(); }},
       request);
 }
 
@@ -170,7 +172,7 @@ Admission Visit::judge() {
     if (gate_.warden().encryption() == Encryption::required && !is_certified()) {
       return Refused{ErrorCode::unauthenticated,
                      "authentication is not enabled, so this node accepts only clients with a "
-                     "certificate; give -certs DIR/admin"};
+                     "certificate; pass -certs DIR/admin"};
     }
     return std::nullopt;
   }
@@ -183,23 +185,26 @@ Admission Visit::judge() {
 Admission Visit::judge_user(const RosterInForce& in_force) const {
   const auto rights = in_force.rights.find(user_);
   if (rights == in_force.rights.end() && !has_token() && visitor_.certified->member) {
-    return Refused{ErrorCode::forbidden,
-                   "the certificate is that of the member " + user_ +
-                       ", which may only look and join; give -certs the folder of a client"};
+    return Refused{
+        ErrorCode::forbidden,
+        "the certificate belongs to member " + user_ +
+            ", which may only observe and join; pass a client's certificate directory to -certs"};
   }
   if (rights == in_force.rights.end()) {
-    return Refused{ErrorCode::forbidden,
-                   "the certificate is that of " + user_ +
-                       ", who is no user; an administrator makes one: graftd client user set " +
-                       user_ + " ROLE"};
+    return Refused{
+        ErrorCode::forbidden,
+        "the certificate belongs to " + user_ +
+            ", who is not a user; an administrator can create the user: graftd client user set " +
+            user_ + " ROLE"};
   }
   if (is_enough(rights->second, need_)) {
     return std::nullopt;
   }
   const std::string right(name_of(need_ == Need::join ? Need::admin : need_));
-  return may_not(
-      user_,
-      need_ == Need::keys ? "read or write any key" : "do that, which needs the right " + right);
+  return may_not(user_,
+                 need_ == Need::keys
+                     ? "read or write any key"
+                     : "perform this operation, which requires the permission " + right);
 }
 
 // ---- the keys that it reaches ----
@@ -225,7 +230,7 @@ void Visit::ask(Asking&& asking) {
   if (join != nullptr && is_member() && join->id.text != user_) {
     return gate_.answer(
         refuse({ErrorCode::forbidden,
-                "the certificate is that of " + user_ + ", so it cannot join as " + join->id.text}),
+                "the certificate belongs to " + user_ + ", so it cannot join as " + join->id.text}),
         std::move(asking.done));
   }
   // Read first: another thread may install a newer roster at any time, and the guard must not claim
@@ -249,7 +254,7 @@ void Visit::ask(Asking&& asking) {
   }
   if (is_administrative(need_) && !gate_.stands_open()) {
     if (const std::string act = act_of(asking.request); !act.empty()) {
-      audit("asks to " + act);
+      audit("requested to " + act);
     }
   }
   pass_on(std::move(asking), std::move(reach));

@@ -89,7 +89,7 @@ void Warden::audit(const Audit& audit, Instant now) {
   }
   if (before > refusals_max) {
     tell_({.what = std::to_string(before - refusals_max) + " more requests",
-           .why = "they were too many in one second to be told one by one"});
+           .why = "too many in one second to log individually"});
   }
   tell_(audit);
 }

@@ -45,7 +45,7 @@ json::object member_json(const MemberReport& report) {
       {"lag", report.lag},
       {"last_contact_us",
        report.last_contact_us < 0 ? json::value(nullptr) : json::value(report.last_contact_us)},
-      {"directory", to_text(report.member.directory)},
+      {"storage_id", to_text(report.member.directory)},
       {"promote", report.member.promote},
   };
 }
@@ -80,7 +80,7 @@ std::string status_json(const StatusReport& report, const ApiFacts& facts) {
   json::object status = {
       {"id", report.id.text},
       {"cluster", report.cluster.text},
-      {"directory", to_text(report.directory)},
+      {"storage_id", to_text(report.directory)},
       {"incarnation", report.incarnation.value},
       {"role", name_of(report.role)},
       {"member", report.member},
@@ -92,33 +92,33 @@ std::string status_json(const StatusReport& report, const ApiFacts& facts) {
       {"http_address", report.http_address},
       {"leader_contact_ms",
        report.leader_contact_ms < 0 ? json::value(nullptr) : json::value(report.leader_contact_ms)},
-      {"commit", report.commit.value},
-      {"applied", report.applied.value},
-      {"last", report.last.value},
+      {"commit_index", report.commit.value},
+      {"applied_index", report.applied.value},
+      {"last_index", report.last.value},
       {"last_term", report.last_term.value},
-      {"persisted", report.persisted.value},
-      {"snapshot", report.snapshot.value},
-      {"log_first", report.log_first.value},
+      {"persisted_index", report.persisted.value},
+      {"snapshot_index", report.snapshot.value},
+      {"first_index", report.log_first.value},
       {"log_bytes", report.log_bytes},
       {"keys", report.keys},
-      {"waiting", report.waiting},
+      {"pending_requests", report.waiting},
       {"watches", report.watches},
       {"leases", report.leases},
       {"revision", report.revisions.revision.value},
       {"compacted_revision", report.revisions.compacted.value},
-      {"waiting_bytes", report.waiting_bytes},
+      {"pending_bytes", report.waiting_bytes},
       {"uncommitted_bytes", report.uncommitted_bytes},
       {"leader_changes", report.leader_changes},
       {"refused_messages", report.refused_messages},
       {"caught_up", report.caught_up},
       {"disk_space", name_of(report.disk_space)},
-      {"chain", hex_text(report.chain.value)},
-      {"state", hex_text(report.state.value)},
+      {"log_hash", hex_text(report.chain.value)},
+      {"state_hash", hex_text(report.state.value)},
   };
   if (report.entry && report.entry->index > Index{}) {
     status["entry"] = json::object{{"index", report.entry->index.value},
                                    {"term", report.entry->term.value},
-                                   {"chain", hex_text(report.entry->chain.value)}};
+                                   {"log_hash", hex_text(report.entry->chain.value)}};
   }
   for (auto& member : facts_json(facts)) {
     status.insert_or_assign(member.key(), std::move(member.value()));
@@ -130,7 +130,7 @@ HttpResponse leader_report(const StatusReport& report) {
   if (!report.leader) {
     return json_error(503,
                       "no_quorum",
-                      "no leader is known here; are a majority of the servers up?",
+                      "no leader is known; check that a majority of the voters is running",
                       {.leader = {}, .retryable = true});
   }
   return json_response(200,
@@ -156,36 +156,36 @@ bool hears_leader(const StatusReport& report) {
 
 std::string leader_line(const StatusReport& report) {
   if (hears_leader(report)) {
-    return report.leader->text + " leads in term " + std::to_string(report.term.value);
+    return report.leader->text + " is the leader in term " + std::to_string(report.term.value);
   }
-  return "this node hears no leader; are a majority of the voters up, and reachable from here?";
+  return "this node has no leader; check that a majority of the voters is running and reachable";
 }
 
 std::string member_line(const StatusReport& report) {
   return report.voter    ? "this node is a voter"
-         : report.member ? "this node is a learner: it votes when it has caught up, unless it was "
-                           "started with -learner"
+         : report.member ? "this node is a learner: it is promoted to voter when it has caught up, "
+                           "unless it was started with -learner"
                          : "this node is not a member of a cluster yet";
 }
 
 std::string applied_line(const StatusReport& report) {
   const std::string applied = "this node has applied entry " + std::to_string(report.applied.value);
   if (report.caught_up) {
-    return applied + ", and so all that the leader had committed lately";
+    return applied + " and has caught up with the leader";
   }
   return report.committed_lately > report.applied
-             ? applied + ", and the leader had committed " +
-                   std::to_string(report.committed_lately.value) + " already"
-             : applied + ", and does not know yet whether that is all";
+             ? applied + ", but the leader has committed entry " +
+                   std::to_string(report.committed_lately.value)
+             : applied + ", but does not know the leader's commit index yet";
 }
 
 // What is refused all the same. It hinders no others from being started, and reads from being
 // answered, so it is told to people alone.
 std::string refusal_line(const StatusReport& report) {
   if (!report.refuses.empty()) {
-    return "but: " + report.refuses + "\n";
+    return "warning: " + report.refuses + "\n";
   }
-  return report.disk_space == DiskSpace::enough ? "" : "but: its disk is full\n";
+  return report.disk_space == DiskSpace::enough ? "" : "warning: the disk is full\n";
 }
 
 // For balancers, who look at the status, and for people who ask why.
@@ -217,10 +217,10 @@ HttpResponse version_of(const ApiFacts& facts) {
 HttpResponse liveness(const ApiFacts& facts) {
   const std::string since = std::to_string(facts.silence / std::chrono::seconds(1)) + " s";
   return facts.silence < api_silence_max
-             ? text_response(200, "ok: this node works\n")
+             ? text_response(200, "ok: this node is live\n")
              : text_response(503,
-                             "not live: this node has done nothing for " + since +
-                                 "; restart it, and keep its log for a report\n");
+                             "not live: this node has made no progress for " + since +
+                                 "; restart it and keep its log for a bug report\n");
 }
 
 HttpResponse openapi_of(const ApiFacts& facts) {
@@ -250,7 +250,7 @@ ErrorShape shape_of(ErrorCode code) {
     case ErrorCode::unavailable:
       return {503, "unavailable", true};
     case ErrorCode::read_only_disk:
-      return {503, "read_only_disk", true};
+      return {503, "no_space", true};
     case ErrorCode::compacted:
       return {410, "compacted", false};
     case ErrorCode::not_yet:
@@ -333,7 +333,9 @@ HttpResponse render_applied(const ApiTopic& topic, const Applied& applied) {
 HttpResponse render_missing(const ApiTopic& topic) {
   const bool is_lease = topic.route == ApiRoute::lease || topic.route == ApiRoute::renew_lease;
   return json_error(
-      404, "not_found", is_lease ? "there is no such lease: it has ended" : "there is no such key");
+      404,
+      "not_found",
+      is_lease ? "lease not found; it may have expired or been revoked" : "key not found");
 }
 
 HttpResponse render_status(const ApiTopic& topic,

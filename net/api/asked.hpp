@@ -49,7 +49,7 @@ Reading at_level(const Asked& asked, Read read) {
   const std::string* level = find_parameter(asked, "level");
   const bool is_local = level != nullptr && *level == "local";
   if (level != nullptr && !is_local && *level != "linearizable") {
-    return bad_request("level is \"linearizable\" (the default) or \"local\"");
+    return bad_request("level must be \"linearizable\" (the default) or \"local\"");
   }
   read.level = is_local ? ReadLevel::local : ReadLevel::linearizable;
   return read;

@@ -67,7 +67,7 @@ void BackupPieces::ask_for_leases(const StatusReport& status) {
 
 void BackupPieces::begin_with(const LeasesReport& report) {
   if (report.revision < at_least_) {
-    const Refused behind{ErrorCode::unavailable, "this member lags behind; ask another one"};
+    const Refused behind{ErrorCode::unavailable, "this member is lagging; try another member"};
     return std::exchange(done_, nullptr)(Answer{.outcome = behind});
   }
   head_.revision = report.revision;

@@ -126,10 +126,10 @@ class PairsHandler {
 
   bool refuse_type(std::string_view found, error_code& ec) {
     const std::string where = pairs.empty() ? "" : " for the key \"" + pairs.back().key + "\"";
-    return refuse(bad_request("the body must be an object of strings like {\"user\":\"kj\"}; here "
-                              "is " +
-                              std::string(found) + where),
-                  ec);
+    return refuse(
+        bad_request("the body must be an object of strings like {\"user\":\"kj\"}; found " +
+                    std::string(found) + where),
+        ec);
   }
 
   const ApiLimits& limits_;
@@ -186,10 +186,10 @@ std::variant<std::vector<KeyValue>, HttpResponse> read_pairs(std::string_view bo
   }
   std::vector<KeyValue> pairs = std::move(parser.handler().pairs);
   if (pairs.empty()) {
-    return bad_request("the object is empty; give at least one pair, like {\"user\":\"kj\"}");
+    return bad_request("the object is empty; send at least one pair, like {\"user\":\"kj\"}");
   }
   if (const std::optional<std::string> twice = repeated_key(pairs)) {
-    return bad_request("the key \"" + *twice + "\" is there twice; nothing was written");
+    return bad_request("the key \"" + *twice + "\" appears twice; nothing was written");
   }
   return pairs;
 }
@@ -219,7 +219,7 @@ std::variant<JoinRequest, HttpResponse> read_join(std::string_view body, const A
   const std::string http_text = take(pairs, "haddr").value_or("");
   const std::optional<std::string> http_address = read_address(http_text);
   const std::optional<DirectoryId> directory =
-      parse_directory(take(pairs, "directory").value_or("0"));
+      parse_directory(take(pairs, "storage_id").value_or("0"));
   const std::string role = take(pairs, "role").value_or("voter");
   if (!is_node_id(id, limits)) {
     return bad_request("\"id\" must name the node: 1 to " + std::to_string(limits.id_bytes_max) +
@@ -233,18 +233,17 @@ std::variant<JoinRequest, HttpResponse> read_join(std::string_view body, const A
     return bad_request("\"haddr\" must be the node's HTTP address as host:port");
   }
   if (!directory) {
-    return bad_request("\"directory\" must be at most 16 hex digits");
+    return bad_request("\"storage_id\" must be at most 16 hex digits");
   }
   if (role != "voter" && role != "learner") {
     return bad_request(
-        "\"role\" is \"voter\" (the default) or \"learner\", for a member that is to "
-        "stay one");
+        "\"role\" must be \"voter\" (the default) or \"learner\" (never promoted automatically)");
   }
   const auto unknown = std::find_if(
       pairs.begin(), pairs.end(), [](const KeyValue& pair) { return !pair.key.empty(); });
   if (unknown != pairs.end()) {
     return bad_request("\"" + unknown->key +
-                       "\" is not known here; a member has id, addr, haddr, directory, role");
+                       "\" is not a valid field; valid fields: id, addr, haddr, storage_id, role");
   }
   return JoinRequest{.id = {id},
                      .raft_address = *raft_address,
@@ -268,8 +267,8 @@ std::optional<HttpResponse> refuse_packed(const HttpRequest& request) {
              ? std::nullopt
              : std::optional(json_error(415,
                                         "unsupported_encoding",
-                                        "a body with Content-Encoding is not unpacked here; send "
-                                        "it as it is, without that header"));
+                                        "Content-Encoding is not supported; send the body "
+                                        "uncompressed, without that header"));
 }
 
 }  // namespace graftd

@@ -16,7 +16,7 @@ namespace graftd {
 std::variant<std::vector<KeyValue>, HttpResponse> read_pairs(std::string_view body,
                                                              const ApiLimits& limits);
 
-// {"addr":"ip:port","id":"node1"} as the seed has it; "haddr", "directory" and "role" are
+// {"addr":"ip:port","id":"node1"} as the seed has it; "haddr", "storage_id" and "role" are
 // ours.
 std::variant<JoinRequest, HttpResponse> read_join(std::string_view body, const ApiLimits& limits);
 

@@ -20,8 +20,8 @@ void append_cell(std::string& out, const Cell& cell, bool keys_only) {
     out += ',';
     append_bytes(out, "value", version.value);
   }
-  append_field(out, "revision", version.revision.value);
-  append_field(out, "created", version.counts.created.value);
+  append_field(out, "mod_revision", version.revision.value);
+  append_field(out, "create_revision", version.counts.created.value);
   append_field(out, "version", version.counts.version);
   if (version.counts.lease != LeaseId{}) {
     append_field(out, "lease", version.counts.lease.value);

@@ -11,7 +11,7 @@ namespace graftd {
 
 void append_bytes(std::string& out, std::string_view name, std::string_view bytes);
 
-// {"key":"a","value":"x","revision":7,"created":3,"version":2}
+// {"key":"a","value":"x","mod_revision":7,"create_revision":3,"version":2}
 void append_cell(std::string& out, const Cell& cell, bool keys_only);
 
 }  // namespace graftd

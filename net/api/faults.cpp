@@ -78,7 +78,7 @@ class FieldReader {
   double share(std::string_view name) {
     const double share = number(name).value_or(0);
     if (share < 0 || share > 1) {
-      refuse(quoted(name) + " is a share from 0 to 1; write 5 % as 0.05");
+      refuse(quoted(name) + " must be a fraction from 0 to 1; write 5 % as 0.05");
     }
     return share;
   }
@@ -106,7 +106,7 @@ class FieldReader {
     boost::system::error_code error;
     const auto whole = value->to_number<std::uint64_t>(error);
     if (error) {
-      refuse(quoted(name) + " must be a whole number, not negative");
+      refuse(quoted(name) + " must be a non-negative integer");
     }
     return whole;
   }
@@ -139,7 +139,7 @@ void refuse_unknown_fields(const json::object& fields, FieldReader& reader) {
   for (const auto& field : fields) {
     const std::string_view name = field.key();
     if (name == "rate_bps") {
-      reader.refuse("\"rate_bps\" needs the kernel; use graftd chaos rate with --backend tc");
+      reader.refuse("\"rate_bps\" needs a kernel backend; use graftd chaos rate with --backend tc");
     } else if (std::find(known_fields.begin(), known_fields.end(), name) == known_fields.end()) {
       reader.refuse("a link fault has no field \"" + std::string(name) + "\"");
     }
@@ -181,16 +181,16 @@ void read_effects(FieldReader& reader, LinkFault& fault) {
   fault.delay = reader.time("delay_ns", delay_max).value_or(Duration::zero());
   fault.jitter = reader.time("jitter_ns", delay_max).value_or(Duration::zero());
   if (reader.text("mode", "drop") != "drop") {
-    reader.refuse("\"mode\" must be drop: a link fault in the process loses messages silently");
+    reader.refuse("\"mode\" must be drop: an in-process link fault drops messages silently");
   }
   if (reader.has("mode") && !reader.has("drop") && !does_something(fault)) {
     fault.cut = true;
   }
   if (fault.reorder > 0 && fault.delay == Duration::zero()) {
-    reader.refuse("\"reorder\" needs a \"delay_ns\": what overtakes must have something to pass");
+    reader.refuse("\"reorder\" needs a \"delay_ns\": a message can only overtake delayed messages");
   }
   if (!does_something(fault)) {
-    reader.refuse("the fault does nothing; give cut, drop, duplicate or delay_ns");
+    reader.refuse("the fault has no effect; set cut, drop, duplicate or delay_ns");
   }
 }
 
@@ -234,8 +234,8 @@ bool is_id(std::string_view text) {
 }
 
 HttpResponse method_not_allowed(std::string_view allowed) {
-  HttpResponse response =
-      json_error(405, "bad_request", "here only " + std::string(allowed) + " can be used");
+  HttpResponse response = json_error(
+      405, "bad_request", "method not allowed; only " + std::string(allowed) + " can be used");
   response.headers.emplace_back("Allow", allowed);
   return response;
 }
@@ -266,7 +266,7 @@ HttpResponse put_fault(const std::string& id,
     return json_error(429,
                       "busy",
                       "there are " + std::to_string(LinkFaults::faults_max) +
-                          " link faults already; end some with DELETE /chaos/links/ID");
+                          " link faults already; remove some with DELETE /chaos/links/ID");
   }
   for (const ActiveLinkFault& active : faults.list()) {
     if (active.id == id) {
@@ -281,8 +281,9 @@ HttpResponse on_link(const std::string& id,
                      LinkFaults& faults,
                      Instant now) {
   if (!is_id(id)) {
-    return json_error(
-        400, "bad_request", "the id of a link fault has 1 to 64 letters, digits, '-', '.' or '_'");
+    return json_error(400,
+                      "bad_request",
+                      "the ID of a link fault must be 1 to 64 letters, digits, '-', '.' or '_'");
   }
   if (request.method == "PUT") {
     return put_fault(id, request, faults, now);
@@ -303,21 +304,21 @@ std::variant<LinkFault, BadLinkFault> parse_link_fault(std::string_view text) {
   const json::value document = json::parse(json::string_view(text.data(), text.size()), error);
   if (error || !document.is_object()) {
     return BadLinkFault{"the body must be a JSON object: " +
-                        (error ? error.message() : "it is something else")};
+                        (error ? error.message() : "found another JSON type")};
   }
   FieldReader reader(document.get_object());
   refuse_unknown_fields(document.get_object(), reader);
   LinkFault fault;
   fault.peer.text = reader.text("peer", "");
   if (fault.peer.text.empty()) {
-    reader.refuse("\"peer\" is missing: the id of a node, or \"*\" for all");
+    reader.refuse("\"peer\" is missing; set it to a node ID, or \"*\" for all peers");
   }
   fault.direction = read_direction(reader);
   fault.rpc = read_rpc(reader);
   read_effects(reader, fault);
   fault.ttl = reader.time("ttl_ns", ttl_max);
   if (fault.ttl == Duration::zero()) {
-    reader.refuse("\"ttl_ns\" must be more than 0; leave it out for a fault without an end");
+    reader.refuse("\"ttl_ns\" must be more than 0; omit it for a fault that never expires");
   }
   fault.seed = reader.whole_number("seed").value_or(digest_of(text).value & exact_in_json);
   if (!reader.error().empty()) {
@@ -337,9 +338,7 @@ HttpResponse handle_chaos(const HttpRequest& request, LinkFaults& faults, Instan
     return on_link(std::string(path.substr(links.size())), request, faults, now);
   }
   return json_error(
-      404,
-      "not_found",
-      "there is nothing at " + request.path + "; there are /chaos and /chaos/links/ID");
+      404, "not_found", "no endpoint at " + request.path + "; use /chaos or /chaos/links/ID");
 }
 
 }  // namespace graftd

@@ -11,31 +11,32 @@ namespace graftd {
 namespace {
 
 constexpr std::string_view a_node =
-    "this is a node of graftd: /v1/status tells how it is, /key/NAME what a key holds; the page is "
-    "that of `graftd vizor`, on a port of its own";
-constexpr std::string_view health =
-    "/livez tells whether this node works, /readyz whether it can take requests";
-constexpr std::string_view status_hint = "/v1/status tells how this node is";
-constexpr std::string_view leader = "/v1/leader tells who leads";
-constexpr std::string_view members = "/v1/members has the members";
-constexpr std::string_view transfer = "post to /v1/leader/transfer?to=ID";
-constexpr std::string_view metrics = "/metrics has the figures, for Prometheus";
-constexpr std::string_view version_hint = "/version tells it";
+    "this is a graftd node: see /v1/status for its status and /key/NAME for a key; `graftd vizor` "
+    "serves the web UI on its own port";
+constexpr std::string_view health = "use /livez for liveness and /readyz for readiness";
+constexpr std::string_view status_hint = "use /v1/status for this node's status";
+constexpr std::string_view leader = "use /v1/leader for the current leader";
+constexpr std::string_view members = "use /v1/members to list the members";
+constexpr std::string_view transfer = "use POST /v1/leader/transfer?to=ID";
+constexpr std::string_view metrics = "use /metrics for Prometheus metrics";
+constexpr std::string_view version_hint = "use /version";
 constexpr std::string_view keys_hint =
-    "put, get or delete the bytes of a key at /v1/kv/NAME; post {\"NAME\":\"value\"} to /key for "
-    "several at once";
+    "use PUT, GET or DELETE /v1/kv/NAME for one key, or POST {\"NAME\":\"value\"} to /key for "
+    "several";
 constexpr std::string_view transactions =
-    "post {\"if\":[...],\"then\":[...],\"else\":[...]} to /v1/txn";
-constexpr std::string_view watches = "/v1/watch?prefix=TEXT tells what happens to keys";
+    "POST {\"if\":[...],\"then\":[...],\"else\":[...]} to /v1/txn";
+constexpr std::string_view watches = "use /v1/watch?prefix=TEXT to watch keys";
 constexpr std::string_view leases =
-    "post to /v1/leases?ttl=30s for a lease, and put keys with ?lease=ID, or with ?ttl=30s alone";
-constexpr std::string_view users = "/v1/users, /v1/roles and /v1/tokens say who may do what";
-constexpr std::string_view backups = "/v1/snapshot has the whole store as it is now";
+    "use POST /v1/leases?ttl=30s to grant a lease and put keys with ?lease=ID, or put a key with "
+    "?ttl=30s";
+constexpr std::string_view users = "use /v1/users, /v1/roles and /v1/tokens for access control";
+constexpr std::string_view backups = "use /v1/snapshot to download a backup";
 constexpr std::string_view no_services =
-    "graftd holds keys and values, and knows no services; the nodes themselves are in /v1/members";
-constexpr std::string_view no_sql = "graftd holds keys and values, and knows no SQL: /key/NAME";
+    "graftd is a key-value store and has no service catalog; /v1/members lists the nodes";
+constexpr std::string_view no_sql =
+    "graftd is a key-value store and does not support SQL; use /key/NAME";
 constexpr std::string_view of_the_page =
-    "this is a node; `graftd vizor` has that, on a port of its own";
+    "this is a graftd node; `graftd vizor` serves that path on its own port";
 
 using Paths = std::vector<std::string_view>;
 
@@ -110,7 +111,7 @@ std::string what_there_is() {
       all += (all.empty() ? "" : ", ") + shown(route.pattern);
     }
   }
-  return "there are " + all;
+  return "available endpoints: " + all;
 }
 
 // Of a path that is written plainly.
@@ -138,7 +139,7 @@ const std::vector<PathHabit>& path_habits() {
 }
 
 std::string nothing_at(std::string_view path) {
-  return "there is nothing at " + std::string(path) + "; " + advice(plainly(path));
+  return "no endpoint at " + std::string(path) + "; " + advice(plainly(path));
 }
 
 }  // namespace graftd

@@ -22,7 +22,7 @@ HttpRequest make_join_request(const JoinRequest& join, Duration timeout) {
     append_json_string(request.body, join.http_address);
   }
   if (join.directory.value != 0) {
-    request.body += ",\"directory\":";
+    request.body += ",\"storage_id\":";
     append_json_string(request.body, to_text(join.directory));
   }
   if (join.stay_learner) {

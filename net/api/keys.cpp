@@ -15,7 +15,7 @@ namespace {
 
 std::optional<HttpResponse> refuse_key(const std::string& key, const ApiLimits& limits) {
   if (key.empty()) {
-    return bad_request("name a key behind the last '/', as in /key/user");
+    return bad_request("the key is missing; put it after the last '/', as in /key/user");
   }
   if (key.size() > limits.key_bytes_max) {
     return json_error(413,
@@ -26,7 +26,7 @@ std::optional<HttpResponse> refuse_key(const std::string& key, const ApiLimits& 
 }
 
 constexpr std::string_view revision_wanted =
-    "revision is a number that an answer has told, as in X-Graftd-Revision, and at least 1";
+    "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response";
 
 constexpr std::string_view if_match = "if-match";
 constexpr std::string_view if_none_match = "if-none-match";
@@ -67,8 +67,8 @@ Reading only_if(const Asked& asked, std::vector<Operation> writes) {
       has_condition(asked) ? read_condition(asked) : std::nullopt;
   if (has_condition(asked) && !condition) {
     return bad_request(
-        "a condition is If-Match with a revision in quotes, like \"7\", or with *, or it is "
-        "If-None-Match: *; nothing was written");
+        "a condition must be If-Match with a quoted revision (like \"7\") or *, or If-None-Match: "
+        "*; nothing was written");
   }
   asked.form.only_if = true;
   TransactionRequest request;
@@ -155,7 +155,7 @@ Reading read_list(const Asked& asked) {
   }
   if (const std::string* limit = find_parameter(asked, "limit");
       limit != nullptr && !read_number(*limit, list.keys_max)) {
-    return bad_request("limit is how many keys an answer has at most, 1 or more");
+    return bad_request("limit must be a number of keys, 1 or more");
   }
   if (const std::string* revision = find_parameter(asked, "revision");
       revision != nullptr && !read_number(*revision, list.at.value)) {
@@ -173,8 +173,7 @@ Reading read_compaction(const Asked& asked) {
   if (const std::string* revision = find_parameter(asked, "revision")) {
     if (!read_number(*revision, compaction.to.emplace().value)) {
       return bad_request(
-          "revision is the oldest that can still be read afterwards, 1 or more; without it the "
-          "last one");
+          "revision must be 1 or more: the oldest revision to keep (default: the current one)");
     }
   }
   return compaction;
@@ -184,13 +183,13 @@ Reading read_delete_all(const Asked& asked) {
   const std::string* prefix = find_parameter(asked, "prefix");
   if (prefix == nullptr) {
     return bad_request(
-        "say which keys: /v1/kv?prefix=TEXT deletes those that begin with TEXT, and prefix= all "
-        "keys that there are; nothing was deleted");
+        "prefix is required: /v1/kv?prefix=TEXT deletes the keys that begin with TEXT, and an "
+        "empty prefix= deletes all keys; nothing was deleted");
   }
   EraseKeys erase{.keys = beginning_with(*prefix)};
   if (const std::string* limit = find_parameter(asked, "limit");
       limit != nullptr && !read_number(*limit, erase.keys_max)) {
-    return bad_request("limit is how many keys go at most, 1 or more; nothing was deleted");
+    return bad_request("limit must be a number of keys, 1 or more; nothing was deleted");
   }
   TransactionRequest request;
   request.transaction.then.emplace_back(std::move(erase));

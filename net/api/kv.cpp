@@ -30,7 +30,7 @@ Reading read_status(const Asked& asked) {
   const std::string* entry = find_parameter(asked, "entry");
   StatusRequest status;
   if (entry != nullptr && !read_number(*entry, status.entry.value)) {
-    return bad_request("entry is a number, 1 or more");
+    return bad_request("entry must be a log index, 1 or more");
   }
   return status;
 }
@@ -59,14 +59,15 @@ Reading read_promote(const Asked& asked) {
   const std::string_view rest = asked.rest;
   const std::string_view id = rest.substr(0, rest.size() - std::min(verb.size(), rest.size()));
   if (!rest.ends_with(verb) || !is_node_id(id, asked.limits)) {
-    return bad_request("post to /v1/members/<id>/promote, as in /v1/members/node2/promote");
+    return bad_request("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
   }
   return PromoteRequest{{std::string(id)}};
 }
 
 Reading read_remove(const Asked& asked) {
   if (!is_node_id(asked.rest, asked.limits)) {
-    return bad_request("name a member behind the last '/', as in /v1/members/node2");
+    return bad_request(
+        "the member ID is missing; put it after the last '/', as in /v1/members/node2");
   }
   return RemoveRequest{{asked.rest}};
 }
@@ -77,7 +78,7 @@ Reading read_transfer(const Asked& asked) {
     return TransferRequest{};
   }
   if (!is_node_id(*to, asked.limits)) {
-    return bad_request("\"to\" must be the id of a member, or be left out");
+    return bad_request("\"to\" must be a member ID or be omitted");
   }
   return TransferRequest{NodeId{*to}};
 }
@@ -121,7 +122,7 @@ constexpr std::array routes = {
           Need::keys,
           ApiRoute::watch,
           read_watch,
-          "key prefix since before mark"},
+          "key prefix start_revision prev_kv progress_interval"},
     Route{"POST", "/v1/txn", Need::keys, ApiRoute::transact, read_transaction},
     Route{
         "POST", "/v1/compact", Need::admin, ApiRoute::compact, read_compaction, "revision", false},
@@ -184,7 +185,7 @@ HttpResponse refuse_route(const HttpRequest& request) {
     return json_error(404, "not_found", nothing_at(request.path));
   }
   HttpResponse response = json_error(
-      405, "method_not_allowed", request.path + " takes " + allowed + ", not " + request.method);
+      405, "method_not_allowed", request.path + " accepts " + allowed + ", not " + request.method);
   response.headers.emplace_back("Allow", allowed);
   return response;
 }
@@ -222,16 +223,15 @@ std::optional<HttpResponse> read_common(ApiCall& call,
                                         std::string_view parameters) {
   for (const auto& [name, value] : asked.query) {
     if (name != "timeout" && !is_among(name, parameters)) {
-      return bad_request(
-          "the parameter \"" + name + "\" is not known here; there " +
-          (parameters.empty() ? "is only timeout" : "are timeout, " + listed(parameters)));
+      return bad_request("unknown parameter \"" + name + "\"; valid parameters: " +
+                         (parameters.empty() ? "timeout" : "timeout, " + listed(parameters)));
     }
   }
   call.timeout = asked.limits.timeout_default;
   if (const std::string* text = find_parameter(asked, "timeout")) {
     const std::optional<Duration> timeout = parse_duration(*text);
     if (!timeout || *timeout <= Duration::zero() || *timeout > asked.limits.timeout_max) {
-      return bad_request("timeout is a time like 500ms, 1.5s or 1m, and at most " +
+      return bad_request("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
                          seconds_text(asked.limits.timeout_max));
     }
     call.timeout = *timeout;
@@ -239,7 +239,7 @@ std::optional<HttpResponse> read_common(ApiCall& call,
   if (const std::string* trace = asked.request.header("x-graftd-trace")) {
     if (trace->size() > asked.limits.trace_bytes_max ||
         !std::all_of(trace->begin(), trace->end(), [](char c) { return c > ' ' && c <= '~'; })) {
-      return bad_request("X-Graftd-Trace is at most " +
+      return bad_request("X-Graftd-Trace must be at most " +
                          std::to_string(asked.limits.trace_bytes_max) +
                          " visible ASCII characters without spaces");
     }
@@ -291,7 +291,7 @@ std::variant<ApiCall, HttpResponse> read_api(HttpRequest request, const ApiLimit
   std::optional<std::string> rest = percent_decode(*match(route->pattern, request.path));
   const std::optional<HttpHeaders> query = split_query(request.query);
   if (!rest || !query) {
-    return bad_request("a '%' in the target must be followed by two hex digits");
+    return bad_request("a '%' in the URL must be followed by two hex digits");
   }
   ApiForm form;
   auto read = read_call(*route, {request, *query, *std::move(rest), limits, form});

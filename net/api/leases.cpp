@@ -14,10 +14,9 @@ namespace graftd {
 
 namespace {
 
-constexpr std::string_view time_wanted =
-    "ttl is how long a lease lasts without a sign of life, from 1s on, like 30s or 5m";
+constexpr std::string_view time_wanted = "ttl must be a duration of at least 1s, like 30s or 5m";
 constexpr std::string_view id_wanted =
-    "a lease is named by a number, 1 or more, as in /v1/leases/17";
+    "a lease ID must be a number, 1 or more, as in /v1/leases/17";
 
 std::optional<LeaseId> read_id(std::string_view text) {
   LeaseId id;
@@ -39,7 +38,8 @@ Reading read_grant(const Asked& asked) {
   if (const std::string* text = find_parameter(asked, "id")) {
     const std::optional<LeaseId> id = read_id(*text);
     if (!id) {
-      return bad_request("id is a number for the new lease, 1 or more; without it one is chosen");
+      return bad_request(
+          "id must be a number, 1 or more; omit it to let the server choose the lease ID");
     }
     grant.id = *id;
   }
@@ -77,13 +77,15 @@ Reading read_renewal(const Asked& asked) {
   const std::optional<LeaseId> id =
       rest.ends_with(verb) ? read_id(rest.substr(0, rest.size() - verb.size())) : std::nullopt;
   return id ? Reading(RenewRequest{*id})
-            : bad_request("post to /v1/leases/<id>/keepalive, as in /v1/leases/17/keepalive");
+            : bad_request("use POST /v1/leases/<id>/keepalive, as in /v1/leases/17/keepalive");
 }
 
 std::variant<Tie, HttpResponse> read_tie(const Asked& asked) {
   const std::string* lease = find_parameter(asked, "lease");
   if (lease != nullptr && find_parameter(asked, "ttl") != nullptr) {
-    return bad_request("a key is tied to a lease that is there, or gets one: give lease or ttl");
+    return bad_request(
+        "use either lease or ttl: lease attaches the key to an existing lease, ttl grants a new "
+        "one");
   }
   if (lease != nullptr) {
     const std::optional<LeaseId> id = read_id(*lease);

@@ -23,10 +23,11 @@ std::variant<std::optional<SessionKey>, HttpResponse> read_session(const Asked& 
   constexpr auto sequence_max =
       static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
   if (!named || !read_number(digits, key.sequence) || key.sequence > sequence_max) {
-    return bad_request("Idempotency-Key is a client's name and a number, like shop-7:1: at most " +
-                       std::to_string(asked.limits.client_bytes_max) +
-                       " visible ASCII characters without spaces, and 1 to 2^63 - 1; nothing was "
-                       "written");
+    return bad_request(
+        "Idempotency-Key must be CLIENT:NUMBER, like shop-7:1, where CLIENT is at most " +
+        std::to_string(asked.limits.client_bytes_max) +
+        " visible ASCII characters without spaces and NUMBER is 1 to 2^63 - 1; nothing was "
+        "written");
   }
   return key;
 }
@@ -37,7 +38,8 @@ std::optional<HttpResponse> refuse_second_session(const HttpRequest& request) {
       std::count_if(request.headers.begin(), request.headers.end(), [](const auto& header) {
         return header.first == "idempotency-key";
       });
-  return keys > 1 ? std::optional(bad_request("give one Idempotency-Key; nothing was written"))
+  return keys > 1 ? std::optional(
+                        bad_request("send only one Idempotency-Key header; nothing was written"))
                   : std::nullopt;
 }
 

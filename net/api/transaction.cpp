@@ -28,14 +28,15 @@ struct BadPart : std::runtime_error {
 };
 
 constexpr std::string_view transaction_example =
-    R"({"if":[{"key":"a","revision":7}],"then":[{"put":"a","value":"x"}],"else":[{"get":"a"}]})";
+    R"({"if":[{"key":"a","mod_revision":7}],"then":[{"put":"a","value":"x"}],)"
+    R"("else":[{"get":"a"}]})";
 
 // The fields of one object, each to be taken once: what is left is a mistake.
 class Fields {
  public:
   Fields(const json::value& value, std::string_view what) : what_(what) {
     if (!value.is_object()) {
-      throw BadPart("each " + what_ + " is an object");
+      throw BadPart(what_ + " must be an object");
     }
     left_ = value.get_object();
   }
@@ -53,7 +54,7 @@ class Fields {
   std::optional<std::string> take_text(std::string_view name) {
     const std::optional<json::value> value = take(name);
     if (value && !value->is_string()) {
-      throw BadPart("\"" + std::string(name) + "\" is a text");
+      throw BadPart("\"" + std::string(name) + "\" must be a string");
     }
     return value ? std::optional(std::string(value->get_string())) : std::nullopt;
   }
@@ -61,7 +62,7 @@ class Fields {
   std::optional<std::uint64_t> take_number(std::string_view name) {
     const std::optional<json::value> value = take(name);
     if (value && (!value->is_int64() || value->get_int64() < 0)) {
-      throw BadPart("\"" + std::string(name) + "\" is a number, 0 or more");
+      throw BadPart("\"" + std::string(name) + "\" must be a number, 0 or more");
     }
     return value ? std::optional(static_cast<std::uint64_t>(value->get_int64())) : std::nullopt;
   }
@@ -74,7 +75,7 @@ class Fields {
     }
     std::optional<std::string> bytes = decode_base64(*packed);
     if (!bytes) {
-      throw BadPart("\"" + name + "_base64\" is no base64 with its padding");
+      throw BadPart("\"" + name + "_base64\" must be padded base64");
     }
     return bytes;
   }
@@ -83,7 +84,7 @@ class Fields {
   std::optional<KeyRange> take_keys(const std::string& one, const std::string& many) {
     if (const std::optional<std::string> key = take_bytes(one)) {
       if (key->empty()) {
-        throw BadPart("a key has at least one character");
+        throw BadPart("a key must have at least one character");
       }
       return only(*key);
     }
@@ -93,7 +94,8 @@ class Fields {
 
   void end() const {
     if (!left_.empty()) {
-      throw BadPart("\"" + std::string(left_.begin()->key()) + "\" is not known in " + what_);
+      throw BadPart("\"" + std::string(left_.begin()->key()) + "\" is not a valid field in " +
+                    what_);
     }
   }
 
@@ -113,7 +115,7 @@ Relation read_relation(const std::optional<std::string>& text) {
       return relation;
     }
   }
-  throw BadPart("\"is\" is one of =, !=, > and <");
+  throw BadPart("\"is\" must be one of =, !=, > and <");
 }
 
 Comparison read_comparison(const json::value& value) {
@@ -126,21 +128,22 @@ Comparison read_comparison(const json::value& value) {
   } else if (const auto version = fields.take_number("version")) {
     it.field = KeyField::version;
     it.number = *version;
-  } else if (const auto created = fields.take_number("created")) {
+  } else if (const auto created = fields.take_number("create_revision")) {
     it.field = KeyField::created;
     it.number = *created;
   } else if (const auto lease = fields.take_number("lease")) {
     it.field = KeyField::lease;
     it.number = *lease;
-  } else if (const auto revision = fields.take_number("revision")) {
+  } else if (const auto revision = fields.take_number("mod_revision")) {
     it.field = KeyField::revision;
     it.number = *revision;
   } else {
-    throw BadPart("a condition is about a value, version, revision, created or lease");
+    throw BadPart(
+        "a condition must compare value, version, mod_revision, create_revision or lease");
   }
   fields.end();
   if (!keys) {
-    throw BadPart("a condition names a \"key\", or a \"prefix\" of keys");
+    throw BadPart("a condition needs a \"key\" or a \"prefix\"");
   }
   return it;
 }
@@ -151,7 +154,7 @@ Operation read_operation(const json::value& value) {
   if (const std::optional<std::string> key = fields.take_bytes("put")) {
     const std::optional<std::string> put = fields.take_bytes("value");
     if (key->empty() || !put) {
-      throw BadPart("a put names a key and a \"value\"");
+      throw BadPart("a put needs a key and a \"value\"");
     }
     operation = KeyValue{*key, *put, {fields.take_number("lease").value_or(0)}};
   } else if (const auto erased = fields.take_keys("delete", "delete_prefix")) {
@@ -161,7 +164,7 @@ Operation read_operation(const json::value& value) {
   }
   fields.end();
   if (!operation) {
-    throw BadPart("an operation is put, get, delete, get_prefix or delete_prefix");
+    throw BadPart("an operation must be put, get, delete, get_prefix or delete_prefix");
   }
   return *std::move(operation);
 }
@@ -173,7 +176,7 @@ std::vector<Part> read_parts(Fields& fields,
   std::vector<Part> parts;
   const std::optional<json::value> list = fields.take(name);
   if (list && !list->is_array()) {
-    throw BadPart("\"" + std::string(name) + "\" is a list");
+    throw BadPart("\"" + std::string(name) + "\" must be an array");
   }
   for (std::size_t i = 0; list && i < list->get_array().size(); ++i) {
     parts.push_back(read(list->get_array()[i]));
@@ -219,9 +222,9 @@ HttpResponse render_lines(const Listed& listed, bool keys_only) {
   return response;
 }
 
-// What the key was: {"before":{"key":"a","value":"x","revision":7,...}}, or null.
+// What the key was: {"prev_kv":{"key":"a","value":"x","mod_revision":7,...}}, or null.
 HttpResponse render_before(const Decided& decided) {
-  std::string body = "{\"before\":";
+  std::string body = "{\"prev_kv\":";
   for (const OperationResult& result : decided.decision.results) {
     const auto* listing = std::get_if<Listing>(&result);
     if (listing != nullptr && !listing->cells.empty()) {
@@ -242,7 +245,7 @@ HttpResponse render_failed_condition(const Decided& decided) {
       412,
       "condition_failed",
       is_there ? "the key has revision " + std::to_string(revision.value) + "; nothing was written"
-               : "there is no such key; nothing was written");
+               : "key not found; nothing was written");
   if (is_there) {
     response.headers.emplace_back("ETag", etag_of(revision));
   }
@@ -257,7 +260,7 @@ Reading read_transaction(const Asked& asked) {
   boost::system::error_code failure;
   const json::value body = json::parse(asked.request.body, failure);
   if (failure) {
-    return bad_request("the body is no JSON; a transaction is like " +
+    return bad_request("the body is not valid JSON; example transaction: " +
                        std::string(transaction_example));
   }
   try {
@@ -269,7 +272,7 @@ Reading read_transaction(const Asked& asked) {
     fields.end();
     return in_session(asked, std::move(request));
   } catch (const BadPart& flaw) {
-    return bad_request(std::string(flaw.what()) + "; a transaction is like " +
+    return bad_request(std::string(flaw.what()) + "; example transaction: " +
                        std::string(transaction_example) + "; nothing was written");
   }
 }
@@ -293,7 +296,7 @@ HttpResponse render_decided(const ApiTopic& topic, const Decided& decided) {
     }
     return with_revision(std::move(response), decided.revision);
   }
-  std::string body = decided.decision.held ? "{\"held\":true" : "{\"held\":false";
+  std::string body = decided.decision.held ? "{\"succeeded\":true" : "{\"succeeded\":false";
   append_field(body, "revision", decided.revision.value);
   body += ",\"results\":[";
   append_list(body, decided.decision.results, [&](const OperationResult& result) {
@@ -313,7 +316,7 @@ HttpResponse render_decided(const ApiTopic& topic, const Decided& decided) {
 HttpResponse render_listed(const ApiTopic& topic, Listed listed) {
   std::vector<Cell>& cells = listed.listing.cells;
   if (topic.route == ApiRoute::get_raw) {
-    return cells.empty() ? json_error(404, "not_found", "there is no such key")
+    return cells.empty() ? json_error(404, "not_found", "key not found")
                          : render_one(topic, std::move(cells.front()));
   }
   if (topic.form.count) {

@@ -72,7 +72,7 @@ class Form {
 };
 
 void expect(const RosterCall& call, const std::string& example) {
-  call.respond(bad_request("the body must be like " + example));
+  call.respond(bad_request("invalid request body; expected " + example));
 }
 
 void tell(const RosterCall& call, const json::object& body) {
@@ -103,12 +103,12 @@ bool is_prefix_in_text(const KeyGrant& grant) {
 // `ranges` are what only clients of etcd can grant.
 json::object json_of(const std::string& name, const Rights& rights) {
   json::object role = {{"name", name}};
-  for (const char* list : {"rights", "read", "write", "ranges"}) {
+  for (const char* list : {"permissions", "read", "write", "ranges"}) {
     role[list].emplace_array();
   }
   for (const auto& [word, right] : named_rights) {
     if (rights.*right) {
-      role["rights"].get_array().emplace_back(word);
+      role["permissions"].get_array().emplace_back(word);
     }
   }
   for (const KeyGrant& grant : rights.grants) {
@@ -132,9 +132,9 @@ json::object json_of(const std::string& name, const User& user) {
 }
 
 json::object json_of(const std::string& id, const AccessToken& token) {
-  json::object told = {{"id", id}, {"user", token.user}, {"of_login", token.of_login}};
+  json::object told = {{"id", id}, {"user", token.user}, {"from_login", token.of_login}};
   if (token.ends) {
-    told["ends"] = utc_text(token.ends->time_since_epoch() / std::chrono::milliseconds(1));
+    told["expires_at"] = utc_text(token.ends->time_since_epoch() / std::chrono::milliseconds(1));
   }
   return told;
 }
@@ -146,7 +146,7 @@ void list(const RosterCall& call, std::string_view what, Choose choose) {
     for (const auto& [name, one] : std::invoke(choose, now.roster)) {
       all.push_back(json_of(name, one));
     }
-    tell(call, {{what, std::move(all)}, {"closed", now.roster.closed}});
+    tell(call, {{what, std::move(all)}, {"auth_enabled", now.roster.closed}});
   });
 }
 
@@ -164,8 +164,8 @@ Admission want_user(Roster& roster, const std::string& name, const RoleNames& ro
   if (found != roster.users.end() && found->second.roles != roles) {
     return Refused{ErrorCode::conflict,
                    name +
-                       " has other roles, and a token has those of its user; name none, or "
-                       "another user"};
+                       " already exists with other roles, and a token has the roles of its user; "
+                       "omit the roles or choose another user"};
   }
   return set_user(roster, name, roles);
 }
@@ -226,14 +226,15 @@ void serve_whoami(const RosterCall& call) {
   const RosterInForce& now = visit.gate().in_force();
   const auto rights = now.rights.find(visit.user());
   json::object told = json_of(visit.user(), rights == now.rights.end() ? Rights{} : rights->second);
-  told["closed"] = now.roster.closed;
+  told["auth_enabled"] = now.roster.closed;
   tell(call, told);
 }
 
 void serve_logout(const RosterCall& call) {
   const Visit& visit = *call.errand.visit;
   if (!visit.has_token() || visit.user().empty()) {
-    return call.respond(bad_request("this ends the token that it is sent with, and has none"));
+    return call.respond(
+        bad_request("no token to revoke; send the token in the Authorization header to log out"));
   }
   change(call, [id = visit.token_id()](Roster& roster) { return revoke_token(roster, id); });
 }
@@ -245,7 +246,7 @@ void serve_set_user(const RosterCall& call) {
   const auto roles = form.texts("roles");
   const auto password = form.text("password");
   if (!form.is_well() || (!roles && !password)) {
-    return expect(call, R"({"roles":["app"],"password":"..."}, with one of them at least)");
+    return expect(call, R"({"roles":["app"],"password":"..."}, with at least one of the fields)");
   }
   const auto set = [call, roles](const std::string& hash) {
     change(call, [name = call.name, roles, hash](Roster& roster) {
@@ -276,12 +277,13 @@ void serve_set_role(const RosterCall& call) {
       rights.grants.push_back({beginning_with(prefix), true, way == "write"});
     }
   }
-  std::set<std::string> words = form.texts("rights").value_or(std::set<std::string>());
+  std::set<std::string> words = form.texts("permissions").value_or(std::set<std::string>());
   for (const auto& [word, right] : named_rights) {
     rights.*right = words.erase(std::string(word)) > 0;
   }
   if (!form.is_well() || !words.empty()) {
-    return expect(call, R"({"read":["a/"],"write":["b/"],"rights":["observe","chaos","admin"]})");
+    return expect(call,
+                  R"({"read":["a/"],"write":["b/"],"permissions":["observe","chaos","admin"]})");
   }
   change(call,
          [name = call.name, rights](Roster& roster) { return set_role(roster, name, rights); });
@@ -300,7 +302,8 @@ void serve_new_token(const RosterCall& call) {
   const auto ttl = form.text("ttl");
   const Duration time = parse_duration(ttl.value_or("")).value_or(Duration{});
   if (!form.is_well() || !user || (ttl && time <= Duration{})) {
-    return expect(call, R"({"user":"shop","roles":["app"],"ttl":"24h"}, with the user at least)");
+    return expect(call,
+                  R"({"user":"shop","roles":["app"],"ttl":"24h"}, where only user is required)");
   }
   AccessToken token{.user = *user};
   if (ttl) {

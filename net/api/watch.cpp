@@ -24,7 +24,7 @@ void append_event(std::string& out, const KeyEvent& event) {
     out += ",\"deleted\":true";
   }
   if (event.before) {
-    out += ",\"before\":";
+    out += ",\"prev_kv\":";
     append_cell(out, {event.key, *event.before}, false);
   }
   out += '}';
@@ -52,29 +52,29 @@ Reading read_watch(const Asked& asked) {
   const std::string* key = find_parameter(asked, "key");
   const std::string* prefix = find_parameter(asked, "prefix");
   if (key != nullptr && (prefix != nullptr || key->empty())) {
-    return bad_request("watch one key, ?key=NAME, or all that begin so: ?prefix=TEXT");
+    return bad_request("watch either one key (?key=NAME) or a prefix (?prefix=TEXT)");
   }
   WatchRequest watch{.keys = key != nullptr ? only(*key)
                                             : beginning_with(prefix == nullptr ? "" : *prefix)};
   watch.at_once = true;
   watch.require_leader = true;
-  watch.with_before = find_parameter(asked, "before") != nullptr;
-  if (const std::string* since = find_parameter(asked, "since");
+  watch.with_before = find_parameter(asked, "prev_kv") != nullptr;
+  if (const std::string* since = find_parameter(asked, "start_revision");
       since != nullptr && !read_number(*since, watch.from.value)) {
-    return bad_request("since is the first revision that is told, 1 or more");
+    return bad_request("start_revision must be a revision number, 1 or more");
   }
   // A browser that comes back asks for the same again, and says what it has seen.
   if (const std::string* seen = asked.request.header("last-event-id")) {
     Revision revision;
     if (!read_number(*seen, revision.value, 0)) {
-      return bad_request("Last-Event-ID is the revision that was seen last");
+      return bad_request("Last-Event-ID must be the last revision that the client received");
     }
     watch.from = std::max(watch.from, revision.next());
   }
-  if (const std::string* mark = find_parameter(asked, "mark")) {
+  if (const std::string* mark = find_parameter(asked, "progress_interval")) {
     const std::optional<Duration> between = parse_duration(*mark);
     if (!between || *between < mark_min || *between > asked.limits.timeout_max) {
-      return bad_request("mark is the time between two signs of life, from 100ms to 1m, like 10s");
+      return bad_request("progress_interval must be a duration from 100ms to 1m, such as 10s");
     }
     asked.form.mark = *between;
   }

@@ -11,7 +11,7 @@
 // JSON, one for each revision.
 //
 //   id: 7
-//   data: {"revision":7,"changes":[{"key":"a","value":"x","revision":7,"created":3,"version":2}]}
+//   data: {"revision":7,"changes":[{"key":"a","value":"x","mod_revision":7,...}]}
 //
 // Between them come marks, which say that all up to a revision has been told: `id: 9` alone, or
 // {"revision":9}. Whoever comes back goes on behind the last one that it has seen.

@@ -107,8 +107,8 @@ void answer_add(EtcdStore& /*store*/,
                 const pb::MemberAddRequest& /*asked*/,
                 const EtcdReply<pb::MemberAddResponse>& reply) {
   reply(GrpcStatus{GrpcCode::unimplemented,
-                   "graftd: a new member joins by itself: graftd node -id node3 -join HOST:PORT; "
-                   "or add it by its name: graftd client members add node3 HOST:PORT"});
+                   "graftd: MemberAdd is not supported; start the new member with graftd node -id "
+                   "node3 -join HOST:PORT, or run graftd client members add node3 HOST:PORT"});
 }
 
 void answer_remove(EtcdStore& store,
@@ -178,9 +178,8 @@ void answer_hash_kv(EtcdStore& store,
     } else if (wanted <= response->compact_revision()) {
       reply(status_of(Refused{ErrorCode::compacted, ""}));
     } else {
-      reply(
-          GrpcStatus{GrpcCode::unimplemented,
-                     "graftd: HashKV supports only the current revision; leave the revision out"});
+      reply(GrpcStatus{GrpcCode::unimplemented,
+                       "graftd: HashKV supports only the current revision; omit the revision"});
     }
   };
   with_status<pb::HashKVResponse>(

@@ -23,7 +23,8 @@ class BinaryCall : public GrpcCall {
       return fail(etcd_error(GrpcCode::invalid_argument, "request is too large"));
     }
     if (!asked->ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-      return fail({GrpcCode::invalid_argument, "grpc: the message is none of this method"});
+      return fail(
+          {GrpcCode::invalid_argument, "grpc: cannot parse the request message for this method"});
     }
     call_->hear(*asked);
   }

@@ -81,7 +81,7 @@ std::variant<std::vector<std::string>, std::string> split_json(std::string_view 
       break;
     }
     if (body.front() != '{') {
-      return std::string("the body is no JSON object");
+      return std::string("the body is not a JSON object");
     }
     documents.emplace_back(body.substr(0, end_of_object(body)));
     body.remove_prefix(documents.back().size());

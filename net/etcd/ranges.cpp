@@ -99,9 +99,9 @@ class RangeReading : public std::enable_shared_from_this<RangeReading> {
       return finish(answer);
     }
     if (bytes_ > answer_bytes_max) {
-      return reply_(GrpcStatus{GrpcCode::resource_exhausted,
-                               "graftd: the range has more than 64 MiB; read it in parts, with a "
-                               "limit"});
+      return reply_(
+          GrpcStatus{GrpcCode::resource_exhausted,
+                     "graftd: the range is larger than 64 MiB; set a limit and read it in pages"});
     }
     read_.keys_max -= read_.keys_max == 0 ? 0 : cells.size();
     read_.keys.from = *only(cells.back().key).to;

@@ -67,7 +67,7 @@ class SavedSnapshot : public EtcdCall, public std::enable_shared_from_this<Saved
   void go_on(std::optional<HttpPiece> piece) {
     if (!piece) {
       return out_.put(GrpcStatus{GrpcCode::unavailable,
-                                 "graftd: the store could not be read to its end; try again"});
+                                 "graftd: the snapshot could not be read completely; try again"});
     }
     if (piece->last) {
       piece->bytes += padding_behind(bytes_ + piece->bytes.size());

@@ -14,8 +14,8 @@ namespace {
 
 GrpcStatus read_too_much() {
   return {GrpcCode::resource_exhausted,
-          "graftd: the request was carried out, but what it read is larger than 4 MiB; read large "
-          "ranges by themselves"};
+          "graftd: the request was applied, but the data it read is larger than 4 MiB; read large "
+          "ranges in separate requests"};
 }
 
 // Those that are one operation.

@@ -48,7 +48,7 @@ class DescriptorSink : public EventSink {
     while (written_ < lines.size()) {
       if (!writable()) {
         if (out_of_time()) {
-          return {.result = Delivery::Result::again, .why = "nobody reads"};
+          return {.result = Delivery::Result::again, .why = "no process is reading the output"};
         }
         continue;
       }
@@ -162,7 +162,7 @@ class VizorSink : public EventSink {
     }
     const bool unreadable = status == 400 || status == 413 || status == 422;
     return {.result = unreadable ? Delivery::Result::refused : Delivery::Result::again,
-            .why = "it answered " + std::to_string(status)};
+            .why = "HTTP status " + std::to_string(status)};
   }
 
   HttpConnection connection_;
@@ -295,7 +295,7 @@ void EventSinkRunner::deliver(const EventLines& batch) {
         break;
     }
     if (out_of_time()) {
-      return lose_the_rest(batch, "it could not be delivered before the end");
+      return lose_the_rest(batch, "it could not be delivered before shutdown");
     }
     wait_for_retry(delay);
     delay = std::min(delay * 2, limits_.retry_max);
@@ -366,7 +366,7 @@ std::unique_ptr<EventSink> make_file_sink(const std::string& path) {
   const int descriptor = open_event_file(path);
   if (descriptor < 0) {
     throw std::runtime_error("cannot write events to " + path + ": " + message_of(errno) +
-                             "; give another file with -events");
+                             "; choose another file with -events");
   }
   return std::make_unique<FileSink>(path, descriptor);
 }
@@ -379,8 +379,8 @@ std::unique_ptr<EventSink> make_vizor_sink(const std::string& url,
   const auto vizor = read_endpoint(address);
   if (!std::holds_alternative<HostPort>(vizor)) {
     throw std::runtime_error("cannot send events to " + address + ": \"" + address +
-                             "\" is not an address: write it as host:port, like node0:11000 or "
-                             "[::1]:11000; give -vizor http://HOST:PORT");
+                             "\" is not a valid address; expected host:port, such as node0:11000 "
+                             "or [::1]:11000; use -vizor http://HOST:PORT");
   }
   return std::make_unique<VizorSink>(std::get<HostPort>(vizor), credentials);
 }

@@ -127,7 +127,7 @@ std::unique_ptr<EventSink> make_file_sink(const std::string& path);
 void open_event_files_anew() noexcept;
 
 constexpr std::string_view vizor_wants_token =
-    "it takes events only with a member's certificate, or a token for sending: -vizor "
+    "vizor accepts events only with a member certificate or an ingest token: -vizor "
     "https://NAME:TOKEN@HOST:PORT";
 
 // Lines to vizor: POST /ingest on one connection that is kept, a batch at a time, resent until it

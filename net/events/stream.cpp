@@ -74,7 +74,7 @@ void EventStream::State::run() {
     if (taken.lost.any() && on_gap) {
       on_gap({.from = taken.lost.from,
               .to = taken.lost.to,
-              .why = "queue: events came faster than they can be written down"});
+              .why = "queue: events were produced faster than they could be written"});
     }
     encode_batches(taken);
     if (!closed) {

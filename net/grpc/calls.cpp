@@ -166,7 +166,7 @@ void GrpcConnection::on_next(GrpcStream& stream, GrpcNext&& next) {
   stream.out_taken = 0;
   untaken_ += stream.out.size();
   if (untaken_ > limits_.untaken_bytes_max) {
-    return end_because("does not take its answers");
+    return end_because("does not read its responses");
   }
   answer(stream);
   note_sent(stream.out.size());

@@ -49,7 +49,7 @@ void GrpcConnection::finish() {
                           NGHTTP2_NO_ERROR,
                           nullptr,
                           0);
-    end_streams("this server is being stopped");
+    end_streams("this server is shutting down");
     speak_later();
   }
 }
@@ -169,7 +169,7 @@ void GrpcConnection::take(std::string_view bytes) {
     return end();
   }
   if (unheard_ > limits_.unheard_bytes_max) {
-    return end_because("sent parts of messages, and no end of them");
+    return end_because("sent too much data in incomplete messages");
   }
   speak_later();
 }

@@ -31,7 +31,7 @@ void GrpcConnection::echo_ping() {
     return;
   }
   if (nghttp2_submit_ping(session_, NGHTTP2_FLAG_ACK, bytes->data()) != 0) {
-    return end_because("pings, and does not take the echoes");
+    return end_because("sends pings but does not read the acknowledgments");
   }
   echo_due_ = HttpClock::now() + limits_.echo_pause;
   sent_since_echo_ = 0;

@@ -25,7 +25,7 @@ std::variant<std::monostate, std::string, GrpcStatus> GrpcMessages::next(std::si
     return std::monostate{};
   }
   if (rest_.front() != 0) {
-    return GrpcStatus{GrpcCode::unimplemented, "compressed messages are not understood here"};
+    return GrpcStatus{GrpcCode::unimplemented, "compressed messages are not supported"};
   }
   std::size_t size = 0;
   for (std::size_t i = 1; i < prefix_bytes; ++i) {

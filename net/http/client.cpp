@@ -90,7 +90,8 @@ class AnswerReader {
         begin();
         continue;
       }
-      if (std::optional<HttpFailure> failure = receive(deadline, "no answer in time")) {
+      if (std::optional<HttpFailure> failure =
+              receive(deadline, "no response before the timeout")) {
         return failure;
       }
     }
@@ -99,7 +100,7 @@ class AnswerReader {
   std::optional<HttpFailure> follow(Duration silence_max, const HttpConnection::Take& take) {
     parser_->body_limit(boost::none);
     const std::string silent =
-        "nothing came for " + std::to_string(silence_max / std::chrono::seconds(1)) + " s";
+        "no data received for " + std::to_string(silence_max / std::chrono::seconds(1)) + " s";
     for (;;) {
       if (std::optional<HttpFailure> failure = parse()) {
         return failure;
@@ -141,8 +142,8 @@ class AnswerReader {
       return maybe_handled(std::string(too_late));
     }
     if (got.error != boost::asio::error::eof) {
-      return wire_.refusal().value_or(
-          maybe_handled("the connection broke before the answer was here: " + got.error.message()));
+      return wire_.refusal().value_or(maybe_handled(
+          "the connection was lost before the response arrived: " + got.error.message()));
     }
     ended_ = true;
     boost::system::error_code ec;
@@ -150,7 +151,7 @@ class AnswerReader {
       parser_->put_eof(ec);
     }
     if (ec || !parser_->is_done()) {
-      return maybe_handled("the server closed the connection before the answer was here");
+      return maybe_handled("the server closed the connection before the response arrived");
     }
     return std::nullopt;
   }
@@ -164,10 +165,10 @@ class AnswerReader {
         return std::nullopt;
       }
       if (ec == http::error::body_limit || ec == http::error::header_limit) {
-        return maybe_handled("the answer is larger than this client reads");
+        return maybe_handled("the response exceeds this client's size limit");
       }
       if (ec) {
-        return maybe_handled("the answer is not valid HTTP: " + ec.message());
+        return maybe_handled("the response is not valid HTTP: " + ec.message());
       }
     }
     return std::nullopt;
@@ -205,7 +206,7 @@ void HttpConnection::close() { wire_.reset(); }
 
 std::optional<HttpFailure> HttpConnection::prepare(const HttpRequest& request) {
   if (has_line_break(request)) {
-    return not_sent("the request has a line break or a space where none may be");
+    return not_sent("the request contains an illegal line break or space");
   }
   if (wire_ && !wire_->is_stale()) {
     return std::nullopt;

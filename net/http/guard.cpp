@@ -66,19 +66,19 @@ HttpResponse refuse_page(const std::string* origin) {
   const std::string site(origin == nullptr ? "" : without_port(host_of(*origin)));
   return json_error(403,
                     "forbidden",
-                    "pages of " + (site.empty() ? "other sites" : "the site " + site) +
-                        " may neither read nor write here; to allow it, start this server with "
-                        "-host " +
-                        (site.empty() ? "and the name of the site" : site));
+                    "cross-origin requests from " +
+                        (site.empty() ? "other sites" : "the site " + site) +
+                        " are not allowed; to allow them, start this server with -host " +
+                        (site.empty() ? "followed by the site's host name" : site));
 }
 
 HttpResponse refuse_name(std::string_view name) {
   const std::string quoted(name);
   return json_error(421,
                     "misdirected_request",
-                    "this server does not know \"" + quoted +
-                        "\" as its own name, and any site can make one lead here; use an address, "
-                        "or start the server with -host " +
+                    "the host name \"" + quoted +
+                        "\" is not allowed (DNS rebinding protection); use an IP address, or start "
+                        "the server with -host " +
                         quoted);
 }
 
@@ -108,10 +108,10 @@ std::optional<HttpResponse> refuse_foreign(const HttpRequest& request,
 
 std::optional<std::string> why_foreign(const HttpResponse& refusal) {
   if (refusal.status == 403) {
-    return "it is of a page of another site";
+    return "cross-origin request";
   }
   if (refusal.status == 421) {
-    return "it calls this server by a name that -host does not give it";
+    return "the Host header is not allowed by -host";
   }
   return std::nullopt;
 }

@@ -115,19 +115,19 @@ Refusal check_method(const HttpRequest& request) {
     return std::nullopt;
   }
   return json_error(
-      501, "not_implemented", "no method \"" + request.method + "\" here; methods are upper case");
+      501, "not_implemented", "unknown method \"" + request.method + "\"; methods are uppercase");
 }
 
 // Sets path and query. An absolute target must name the Host: two opinions about whom a request is
 // for are how requests are smuggled past a proxy.
 Refusal take_target(HttpRequest& request) {
   if (!is_printable_ascii(request.target) || request.target.find('#') != std::string::npos) {
-    return bad_request("the target has a byte that must be percent-encoded");
+    return bad_request("the request target contains a byte that must be percent-encoded");
   }
   if (std::optional<SplitTarget> absolute = split_absolute_target(request.target)) {
     const std::string* host = request.header("host");
     if (host == nullptr || !equal_ignoring_case(absolute->authority, *host)) {
-      return bad_request("the target names a host, and the Host header does not say the same");
+      return bad_request("the host in the request target does not match the Host header");
     }
     request.target = absolute->rest;
   }
@@ -164,13 +164,13 @@ Refusal take_transfer_encoding(HeadParser& parser) {
     return std::nullopt;
   }
   if (parser.head.http10) {
-    return bad_request("HTTP/1.0 has no Transfer-Encoding");
+    return bad_request("HTTP/1.0 does not support Transfer-Encoding");
   }
   if (parser.head.request.header("content-length") != nullptr) {
-    return bad_request("Transfer-Encoding and Content-Length exclude each other");
+    return bad_request("Transfer-Encoding and Content-Length are mutually exclusive");
   }
   if (*parser.transfer_encoding != "chunked") {
-    return json_error(501, "not_implemented", "no Transfer-Encoding but chunked is supported");
+    return json_error(501, "not_implemented", "only Transfer-Encoding: chunked is supported");
   }
   parser.head.chunked = true;
   return std::nullopt;
@@ -194,9 +194,10 @@ Refusal check_body(HeadParser& parser, const HttpServerOptions& options) {
   parser.head.body_bytes_max = limit;
   if (carries_body && limit > 0 && !parser.head.chunked &&
       request.header("content-length") == nullptr) {
-    return json_error(411,
-                      "length_required",
-                      request.method + " needs a Content-Length, 0 if there is no body, or chunks");
+    return json_error(
+        411,
+        "length_required",
+        request.method + " requires Content-Length (0 if there is no body) or chunked encoding");
   }
   if (parser.head.body_bytes > limit) {
     return json_error(413,
@@ -213,7 +214,7 @@ Refusal take_expectation(HeadParser& parser) {
   }
   if (parser.expectations > 1 ||
       !equal_ignoring_case(*parser.head.request.header("expect"), "100-continue")) {
-    return json_error(417, "expectation_failed", "only Expect: 100-continue is understood");
+    return json_error(417, "expectation_failed", "only Expect: 100-continue is supported");
   }
   parser.head.expects_continue = parser.head.body_bytes > 0 || parser.head.chunked;
   return std::nullopt;
@@ -318,7 +319,7 @@ std::variant<HttpHead, HttpResponse> read_head(std::string_view bytes,
     return bad_request("the header has a control character");
   }
   if (has_folded_line(bytes)) {
-    return bad_request("a header line that continues the one before it is not allowed");
+    return bad_request("folded header lines are not allowed");
   }
   HeadParser parser;
   beast::error_code ec;

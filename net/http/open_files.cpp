@@ -25,7 +25,7 @@ bool leave_files_free(HttpServerOptions& options, std::size_t files) {
 }
 
 std::string few_connections_sentence(const HttpServerOptions& options, std::size_t files) {
-  return "this process can open " + std::to_string(files) + " files, so it takes " +
+  return "this process can open " + std::to_string(files) + " files, so it accepts " +
          std::to_string(options.connections_max) +
          " HTTP connections at most; raise its hard limit (ulimit -Hn, LimitNOFILE) for more";
 }

@@ -35,17 +35,16 @@ HttpClock::duration sweep_interval_of(const HttpServerOptions& options) {
                                       boost::system::error_code ec) {
   const std::string where = "cannot listen on " + host + ":" + std::to_string(port) + ": ";
   if (ec == boost::asio::error::address_in_use) {
-    throw std::runtime_error(where +
-                             "address in use; stop the program that has the port, or choose "
-                             "another one");
+    throw std::runtime_error(
+        where + "address in use; stop the program that is using the port, or choose another one");
   }
   if (ec == boost::asio::error::access_denied) {
     throw std::runtime_error(where + "permission denied; choose a port above 1023");
   }
   if (ec == boost::system::errc::address_not_available) {
-    throw std::runtime_error(where +
-                             "this machine has no such address; use one of its own, or 0.0.0.0 "
-                             "for all");
+    throw std::runtime_error(
+        where +
+        "this machine has no such address; use a local address, or 0.0.0.0 for all interfaces");
   }
   throw std::runtime_error(where + ec.message() + "; check the address");
 }
@@ -155,7 +154,7 @@ void HttpServer::State::on_accept(boost::system::error_code ec, HttpSocket::Plai
                          ec == boost::asio::error::no_buffer_space ||
                          ec == boost::asio::error::no_memory;
   if (exhausted) {
-    load->refusals.add("this process can open no more files (" + ec.message() +
+    load->refusals.add("this process has run out of file descriptors (" + ec.message() +
                            "); raise its limit (ulimit -n, LimitNOFILE)",
                        options.say);
     accept_timer.expires_after(options.accept_backoff);
@@ -183,7 +182,7 @@ void HttpServer::State::welcome(HttpSocket::Plain socket) {
   const bool is_guest = load->connections >= options.connections_max && !end_an_idle_one();
   if (is_guest && !has_room_for_guest()) {
     load->refusals.add(
-        std::to_string(options.connections_max) + " connections are open, and no more are taken",
+        std::to_string(options.connections_max) + " connections are open, which is the limit",
         options.say);
     // To say it in TLS would cost what a full server has not.
     return options.certificates ? void() : turn_away(socket, options.answer_headers);
@@ -218,9 +217,9 @@ void HttpServer::State::end_the_slowest_reader() {
         return one->taking_since() < other->taking_since();
       });
   if (slowest != sessions.end()) {
-    load->refusals.add("answers that nobody takes fill " +
+    load->refusals.add("unsent responses occupy " +
                            std::to_string(options.untaken_bytes_max >> 20) +
-                           " MiB, so the slowest readers are cut off",
+                           " MiB, so the slowest clients are disconnected",
                        options.say);
     const std::shared_ptr<HttpSession> session = *slowest;
     session->close();

@@ -25,7 +25,7 @@ class Ticket {
 
   ~Ticket() {
     if (!used_) {
-      answer(json_error(500, "internal", "the server has dropped this request without an answer"));
+      answer(json_error(500, "internal", "the server dropped this request without a response"));
     }
   }
 
@@ -93,8 +93,8 @@ void HttpSession::on_handshake(const Handshake& handshake) {
   }
   refuse(json_error(400,
                     "tls_required",
-                    "this port speaks TLS only: give graftd -certs DIR, a folder of `graftd cert "
-                    "new`, and other programs https:// and the ca.crt in it"));
+                    "this port requires TLS; pass -certs DIR (a directory created by `graftd cert "
+                    "new`) to graftd, or use https:// and DIR/ca.crt with other clients"));
 }
 
 void HttpSession::tell_turned_away(std::string what, std::string why) const {
@@ -133,10 +133,10 @@ bool HttpSession::take_head() {
   const std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
   const HeadEnd::Verdict verdict = head_end_.look(bytes);
   if (verdict == HeadEnd::Verdict::malformed) {
-    refuse(json_error(400,
-                      "bad_request",
-                      "this is not HTTP: a request begins with a method, and its lines end with "
-                      "CR and LF"));
+    refuse(json_error(
+        400,
+        "bad_request",
+        "invalid HTTP request: it must begin with a method, and lines must end with CRLF"));
     return false;
   }
   if (verdict == HeadEnd::Verdict::incomplete) {
@@ -235,9 +235,9 @@ void HttpSession::refuse_busy() {
   const HttpServerOptions& options = state_->options;
   const std::string why = is_guest_
                               ? std::to_string(options.connections_max) + " connections are open"
-                              : "too many requests are under way";
-  state_->load->refusals.add(why + ", and no more are taken", options.say);
-  HttpResponse response = busy_error(why + "; nothing was done, try again later");
+                              : "too many requests are in progress";
+  state_->load->refusals.add(why + ", which is the limit", options.say);
+  HttpResponse response = busy_error(why + "; the request was not executed, try again later");
   if (phase_ != Phase::body && !head_.chunked && head_.body_bytes <= buffer_.size()) {
     buffer_.consume(static_cast<std::size_t>(head_.body_bytes));
     return send(std::move(response));
@@ -286,12 +286,12 @@ void HttpSession::take_chunks() {
     case ChunkReader::Verdict::complete:
       return hand_over();
     case ChunkReader::Verdict::malformed:
-      return refuse(bad_request("the body is not in chunks as HTTP has them"));
+      return refuse(bad_request("the body has invalid chunked encoding"));
     case ChunkReader::Verdict::too_large:
-      return refuse(json_error(413,
-                               "too_large",
-                               "the body has more than the limit of " +
-                                   std::to_string(head_.body_bytes_max) + " bytes"));
+      return refuse(json_error(
+          413,
+          "too_large",
+          "the body exceeds the limit of " + std::to_string(head_.body_bytes_max) + " bytes"));
   }
 }
 
@@ -336,7 +336,8 @@ void HttpSession::upgrade() {
     return refuse(std::move(response));
   }
   if (head_.body_bytes > 0 || head_.chunked || buffer_.size() > 0) {
-    return refuse(json_error(400, "bad_request", "nothing may follow before the upgrade is done"));
+    return refuse(
+        json_error(400, "bad_request", "received data before the WebSocket upgrade completed"));
   }
   const auto handler = state_->websockets.find(head_.request.path);
   const std::shared_ptr<HttpSession> self = shared_from_this();

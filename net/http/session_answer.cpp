@@ -237,7 +237,7 @@ void HttpSession::check_deadline(HttpClock::time_point now) {
   if (!request_began) {
     return close();
   }
-  refuse(json_error(408, "request_timeout", "the request did not arrive in time"));
+  refuse(json_error(408, "request_timeout", "timed out reading the request"));
 }
 
 void HttpSession::close_when_idle() {
@@ -245,7 +245,8 @@ void HttpSession::close_when_idle() {
     return go_on(number_, {.bytes = {}, .last = true});
   }
   if (phase_ == Phase::answering && later_) {
-    return refuse(json_error(503, "unavailable", "this server is being stopped; ask another one"));
+    return refuse(
+        json_error(503, "unavailable", "this server is shutting down; try another endpoint"));
   }
   if (phase_ == Phase::idle || (phase_ == Phase::header && buffer_.size() == 0)) {
     close();

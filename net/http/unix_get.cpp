@@ -88,9 +88,8 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
   void start(const std::string& path) {
     // A path that does not fit into a socket address would throw.
     if (path.size() >= sizeof(sockaddr_un::sun_path)) {
-      boost::asio::post(socket.get_executor(), [self = shared_from_this()] {
-        self->end("the path of the socket is too long");
-      });
+      boost::asio::post(socket.get_executor(),
+                        [self = shared_from_this()] { self->end("the socket path is too long"); });
       return;
     }
     arm(timeout > Duration(0) ? timeout : head_timeout);
@@ -103,7 +102,7 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
     timer.expires_after(limit);
     timer.async_wait([self = shared_from_this()](const error_code& ec) {
       if (!ec) {
-        self->end("no answer in time");
+        self->end("no response before the timeout");
       }
     });
   }
@@ -146,7 +145,7 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
         break;
       }
       if (ec) {
-        return end("the answer is not valid HTTP: " + ec.message());
+        return end("the response is not valid HTTP: " + ec.message());
       }
     }
     if (parser.is_done()) {
@@ -167,7 +166,7 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
       parser.put_eof(ec);
     }
     const bool whole = !ec && parser.is_done();
-    end(whole ? "" : "the connection broke: " + why.message());
+    end(whole ? "" : "the connection was lost: " + why.message());
   }
 
   void end(const std::string& why) {

@@ -76,9 +76,9 @@ boost::system::result<int, HttpFailure> open_connection(const HostPort& endpoint
       ::close(socket);
     }
   }
-  return HttpFailure{
-      false,
-      where + (error == ETIMEDOUT ? "no answer in time" : std::generic_category().message(error))};
+  return HttpFailure{false,
+                     where + (error == ETIMEDOUT ? "no response before the timeout"
+                                                 : std::generic_category().message(error))};
 }
 
 Transfer transfer_of(ssize_t size) {
@@ -132,8 +132,9 @@ Handshake HttpWire::shake_hands(Deadline deadline) {
     }
     const Transfer got = receive_plain(tls_->space(), deadline);
     if (got.error) {
-      return got.error == boost::asio::error::would_block ? Handshake{.why = "no answer in time"}
-                                                          : tls_->cut_short();
+      return got.error == boost::asio::error::would_block
+                 ? Handshake{.why = "no response before the timeout"}
+                 : tls_->cut_short();
     }
     tls_->filled(got.size);
   }
@@ -156,7 +157,7 @@ std::optional<HttpFailure> HttpWire::send_all(std::string_view text, Deadline de
       return HttpFailure{sent_some, "sending the request failed: " + sent.error.message()};
     }
     if (sent.error && !wait_for(socket_, POLLOUT, deadline)) {
-      return HttpFailure{sent_some, "the request could not be sent in time"};
+      return HttpFailure{sent_some, "timeout while sending the request"};
     }
   }
   return std::nullopt;

@@ -79,12 +79,16 @@ void ProcessMetrics::add_to(MetricsText& out) const {
   const ProcessStat stat = read_stat();
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
-  out.counter("process_cpu_seconds_total", "Time on processors, user and system.", stat.cpu_s);
-  out.gauge("process_start_time_seconds", "When this process started, since 1970.", start_s_);
-  out.gauge("process_resident_memory_bytes", "Memory that is in use.", stat.resident_bytes);
-  out.gauge("process_virtual_memory_bytes", "Addresses that are in use.", stat.virtual_bytes);
-  out.gauge("process_open_fds", "Open files and connections.", open_files());
-  out.gauge("process_max_fds", "So many this process may open.", std::uint64_t{files.rlim_cur});
+  out.counter(
+      "process_cpu_seconds_total", "Total user and system CPU time in seconds.", stat.cpu_s);
+  out.gauge("process_start_time_seconds",
+            "Start time of the process in seconds since the Unix epoch.",
+            start_s_);
+  out.gauge("process_resident_memory_bytes", "Resident memory size in bytes.", stat.resident_bytes);
+  out.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", stat.virtual_bytes);
+  out.gauge("process_open_fds", "Number of open file descriptors.", open_files());
+  out.gauge(
+      "process_max_fds", "Maximum number of open file descriptors.", std::uint64_t{files.rlim_cur});
 }
 
 }  // namespace graftd

@@ -78,7 +78,7 @@ std::optional<GreetingAnswer> read_answer(std::string_view bytes) {
 
 std::string replaced_sentence(const NodeId& node) {
   return "the data directory of " + node.text +
-         " was replaced since it became a member; its votes do not count until it has joined again";
+         " was replaced after it became a member; its votes do not count until it has joined again";
 }
 
 Greeting greeting_from(const Identity& own, const NodeId& to) {
@@ -121,16 +121,16 @@ void encode_greeting(const Greeting& greeting, std::string& out) {
 
 std::variant<Greeting, Refusal> decode_greeting(std::string_view bytes) {
   if (!bytes.starts_with(magic)) {
-    return Refusal{"this is graftd's peer port, and what came is no greeting of a peer"};
+    return Refusal{"this is graftd's peer port, but the data received is not a peer handshake"};
   }
   ByteReader reader(bytes.substr(magic.size()));
   Greeting greeting;
   greeting.speaks = reader.byte();
   if (reader.ok() && greeting.speaks < wire_version_oldest) {
-    return Refusal{"the peers speak different versions, " + std::to_string(greeting.speaks) +
+    return Refusal{"incompatible peer protocol versions: " + std::to_string(greeting.speaks) +
                    " and " + std::to_string(wire_version_oldest) + " to " +
                    std::to_string(wire_version) +
-                   "; upgrade the older one by way of a version in between"};
+                   "; upgrade the older one through an intermediate version"};
   }
   greeting.cluster.text = reader.text();
   greeting.node.text = reader.text();
@@ -142,7 +142,7 @@ std::variant<Greeting, Refusal> decode_greeting(std::string_view bytes) {
   if (!is_read(reader, greeting.speaks) || greeting.incarnation > start_max ||
       !is_presentable(greeting.cluster.text) || !is_presentable(greeting.node.text) ||
       !is_presentable(greeting.to.text)) {
-    return Refusal{"the greeting is malformed"};
+    return Refusal{"the peer handshake is malformed"};
   }
   return greeting;
 }
@@ -182,24 +182,24 @@ std::optional<Refusal> refusal_of(const Greeting& greeting, const Identity& own)
   if (greeting.cluster != own.cluster && greeting.to == own.node && !own.cluster.text.empty()) {
     return Refusal{
         greeting.node.text + " belongs to cluster " + greeting.cluster.text + ", but " +
-        own.node.text + " to cluster " + own.cluster.text + ", and both go on; if " +
+        own.node.text + " to cluster " + own.cluster.text + ", and both keep running; if " +
         own.node.text +
-        " only has the address of a member of the other cluster, give it another -raddr; "
-        "if it is that member, start it with -join and another, empty directory"};
+        " merely reuses the address of a member of the other cluster, give it another -raddr; if "
+        "it is that member, start it with -join and a new, empty data directory"};
   }
   if (greeting.cluster != own.cluster) {
     return Refusal{greeting.node.text + " belongs to cluster " + greeting.cluster.text + ", but " +
                    own.node.text + " to " +
-                   (own.cluster.text.empty() ? "none yet" : "cluster " + own.cluster.text) +
+                   (own.cluster.text.empty() ? "no cluster yet" : "cluster " + own.cluster.text) +
                    "; check the addresses"};
   }
   if (greeting.to != own.node) {
-    return Refusal{greeting.node.text + " looked for " + greeting.to.text + ", but found " +
+    return Refusal{greeting.node.text + " expected " + greeting.to.text + ", but found " +
                        own.node.text + " at its address",
                    Verdict::elsewhere};
   }
   if (greeting.node == own.node) {
-    return Refusal{"two servers call themselves " + own.node.text + "; give each its own -id"};
+    return Refusal{"two servers have the ID " + own.node.text + "; give each its own -id"};
   }
   return std::nullopt;
 }
@@ -217,15 +217,14 @@ std::optional<Refusal> refusal_beside(const Greeting& linked,
       return std::nullopt;
     }
     return Refusal{newcomer.node.text +
-                   " runs elsewhere with another copy of this data directory, and keeps its place; "
-                   "stop the one whose directory is the older"};
+                   " is already running with another copy of this data directory and remains the "
+                   "member; stop the process with the older copy"};
   }
   if (is_earlier) {
-    return Refusal{
-        newcomer.node.text +
-            " has been started again since, with this data directory or a copy of it; this is an "
-            "older process",
-        Verdict::superseded};
+    return Refusal{newcomer.node.text +
+                       " has since been restarted with this data directory or a copy of it; this "
+                       "process is superseded",
+                   Verdict::superseded};
   }
   return std::nullopt;
 }

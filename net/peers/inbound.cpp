@@ -36,7 +36,7 @@ void InboundLink::start(InboundHandlers handlers,
   timer_.expires_after(limits_.greeting_timeout);
   timer_.async_wait([self = shared_from_this()](const error_code& error) {
     if (!error && self->state_ != State::accepted && self->state_ != State::closed) {
-      self->broke("no greeting came in time");
+      self->broke("peer handshake timeout");
     }
   });
   if (!certificates) {
@@ -83,7 +83,7 @@ void InboundLink::took_frame(std::string_view payload) {
   auto message =
       decode_message(payload, greeting_.node, own_.node, common_version(greeting_.speaks));
   if (!message) {
-    return broke("what the peer sent is no message");
+    return broke("the peer sent an invalid message");
   }
   handlers_.on_message(*this, std::move(*message));
 }
@@ -196,7 +196,7 @@ void PeerAcceptor::listen(const std::string& host, std::uint16_t port) {
   } catch (const boost::system::system_error& error) {
     throw std::runtime_error("cannot listen for peers on " + host + ":" + std::to_string(port) +
                              ": " + error.code().message() +
-                             "; give a free address of this machine with -raddr");
+                             "; set -raddr to an unused local address");
   }
   accept();
 }
@@ -285,11 +285,11 @@ std::optional<Refusal> PeerAcceptor::judge(const Greeting& greeting) const {
   if (old != nullptr && member != nullptr && is_replaced(greeting.directory, *member) &&
       !is_replaced(old->greeting().directory, *member)) {
     return Refusal{"the name " + greeting.node.text +
-                   " belongs to a member that runs; give each server its own -id"};
+                   " belongs to a running member; give each server its own -id"};
   }
   if (old == nullptr && is_full_for(greeting.node)) {
     return Refusal{own_.node.text + " already has " + std::to_string(limits_.strangers_max) +
-                   " links from servers that are no members"};
+                   " connections from non-members"};
   }
   return std::nullopt;
 }

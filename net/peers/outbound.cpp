@@ -137,7 +137,7 @@ void OutboundLink::resolve() {
   const auto read = read_host_port(address());
   const HostPort* address = std::get_if<HostPort>(&read);
   if (address == nullptr) {
-    return fail("this is not host:port");
+    return fail("the address is not host:port");
   }
   lookup_.begin(address->host, address->port, [this](NameLookup::Found found) {
     const auto self = shared_from_this();  // a handler may let this link go
@@ -220,7 +220,7 @@ void OutboundLink::took_frame(std::string_view payload) {
   }
   auto message = decode_message(payload, peer_, own_.node, queue_.version());
   if (!message) {
-    return broke("what the peer sent is no message");
+    return broke("the peer sent an invalid message");
   }
   handlers_.on_message(std::move(*message), peer_directory_);
 }
@@ -228,7 +228,7 @@ void OutboundLink::took_frame(std::string_view payload) {
 void OutboundLink::took_answer(std::string_view payload) {
   auto answer = decode_answer(payload);
   if (!answer) {
-    return fail("what answered is no peer of graftd");
+    return fail("the remote server is not a graftd peer");
   }
   // Another member may be at this address now, and say so in its own name; no more than that.
   std::string doubt = stream_->doubt_of(answer->node);

@@ -139,7 +139,7 @@ void PeerStream::shake_hands(std::shared_ptr<Certificates> certificates,
 std::string PeerStream::doubt_of(const NodeId& claimed) const {
   return !certified_ || certified_->name == claimed.text
              ? ""
-             : "the certificate of " + certified_->name + " cannot speak as " + claimed.text;
+             : "the certificate of " + certified_->name + " is not valid for node " + claimed.text;
 }
 
 void PeerStream::start(PeerStreamHandlers handlers) {

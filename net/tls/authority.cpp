@@ -23,7 +23,7 @@ std::uint64_t random_serial() {
   openssl::start();
   std::uint64_t number = 0;
   require(RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof(number)) == 1,
-          "this machine gives no random numbers");
+          "cannot generate random numbers");
   return number | 1;
 }
 
@@ -48,7 +48,7 @@ void add_to_subject(X509& certificate, int kind, std::string_view text) {
                                      static_cast<int>(text.size()),
                                      -1,
                                      0) == 1,
-          "\"" + std::string(text) + "\" cannot be the name in a certificate");
+          "\"" + std::string(text) + "\" is not a valid certificate name");
 }
 
 void add_extensions(X509& certificate, X509& issuer, const Holder& holder) {
@@ -57,7 +57,7 @@ void add_extensions(X509& certificate, X509& issuer, const Holder& holder) {
   const auto add = [&](int kind, const std::string& value) {
     const Owned<X509_EXTENSION> one(X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str()));
     require(one && X509_add_ext(&certificate, one.get(), -1) == 1,
-            "a certificate cannot say " + value);
+            "cannot add certificate extension " + value);
   };
   add(NID_subject_key_identifier, "hash");
   if (holder.kind == Holder::Kind::authority) {
@@ -71,7 +71,7 @@ void add_extensions(X509& certificate, X509& issuer, const Holder& holder) {
       holder.kind == Holder::Kind::client ? "clientAuth" : "serverAuth,clientAuth");
   std::string hosts;
   for (const std::string& host : holder.hosts) {
-    require(is_certifiable_host(host), "\"" + host + "\" is no name or address");
+    require(is_certifiable_host(host), "\"" + host + "\" is not a valid host name or IP address");
     hosts += (openssl::is_address(host) ? ",IP:" : ",DNS:") + host;
   }
   if (!hosts.empty()) {
@@ -83,7 +83,7 @@ void add_extensions(X509& certificate, X509& issuer, const Holder& holder) {
 Issued make(const Holder& holder, X509* issuer, EVP_PKEY* issuer_key, int days) {
   const Owned<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
   const Owned<X509> made(X509_new());
-  require(key && made && X509_set_pubkey(made.get(), key.get()) == 1, "cannot make a key");
+  require(key && made && X509_set_pubkey(made.get(), key.get()) == 1, "cannot generate a key");
   X509& signer = issuer != nullptr ? *issuer : *made;
   X509_set_version(made.get(), X509_VERSION_3);
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(made.get()), random_serial());
@@ -159,14 +159,14 @@ std::string day_of(std::time_t time) {
 
 std::string near_end(std::time_t end, std::time_t now) {
   if (end <= now) {
-    return "ended on " + day_of(end);
+    return "expired on " + day_of(end);
   }
   const std::time_t days = (end - now + day_s - 1) / day_s;
   if (days > warning_days) {
     return "";
   }
-  return (days == 1 ? "ends within a day" : "ends in " + std::to_string(days) + " days") + ", on " +
-         day_of(end);
+  return (days == 1 ? "expires within a day" : "expires in " + std::to_string(days) + " days") +
+         ", on " + day_of(end);
 }
 
 }  // namespace graftd

@@ -52,7 +52,7 @@ bool is_certifiable_host(const std::string& host);
 
 // "2027-01-31"
 std::string day_of(std::time_t time);
-// "ends in 12 days, on 2027-01-31"; empty while more than 30 days are left.
+// "expires in 12 days, on 2027-01-31"; empty while more than 30 days are left.
 std::string near_end(std::time_t end, std::time_t now);
 
 }  // namespace graftd

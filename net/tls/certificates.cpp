@@ -74,7 +74,7 @@ Owned<SSL_CTX> strict_context() {
               it, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256") ==
               1 &&
           SSL_CTX_set1_groups_list(it, "X25519:P-256") == 1,
-      "TLS cannot be set up");
+      "cannot initialize TLS");
   SSL_CTX_set_security_level(it, 2);
   SSL_CTX_set_options(it,
                       SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
@@ -91,7 +91,7 @@ Owned<SSL_CTX> strict_context() {
 
 CertificateFacts show_own(SSL_CTX* context, const Files& files) {
   if (!files.certificate || !files.key) {
-    throw std::runtime_error(std::string("it has no ") +
+    throw std::runtime_error(std::string("the directory has no ") +
                              (files.certificate ? "tls.key" : "tls.crt"));
   }
   const std::vector<Owned<X509>> chain = openssl::certificates_in(*files.certificate, "tls.crt");
@@ -101,18 +101,18 @@ CertificateFacts show_own(SSL_CTX* context, const Files& files) {
   }
   require(SSL_CTX_use_PrivateKey(context, openssl::key_in(*files.key, "tls.key").get()) == 1 &&
               SSL_CTX_check_private_key(context) == 1,
-          "tls.key is not the key of tls.crt");
+          "tls.key does not match tls.crt");
   return openssl::facts_of(*chain.front());
 }
 
 // As the other members will, who have the same authorities.
 void judge_member(SSL_CTX* context, const Holder& own, const std::string& id) {
   if (own.kind != Holder::Kind::member) {
-    throw std::runtime_error("tls.crt is not that of a member (OU=" + std::string(member_unit) +
+    throw std::runtime_error("tls.crt is not a member certificate (OU=" + std::string(member_unit) +
                              ")");
   }
   if (own.name != id) {
-    throw std::runtime_error("tls.crt is that of " + own.name + ", and this node is " + id);
+    throw std::runtime_error("tls.crt was issued to " + own.name + ", but this node is " + id);
   }
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
@@ -122,11 +122,12 @@ void judge_member(SSL_CTX* context, const Holder& own, const std::string& id) {
                                          SSL_CTX_get_cert_store(context),
                                          SSL_CTX_get0_certificate(context),
                                          chain) == 1,
-            "tls.crt cannot be judged");
+            "cannot verify tls.crt");
     X509_STORE_CTX_set_purpose(trial.get(), purpose);
     if (X509_verify_cert(trial.get()) != 1) {
       throw std::runtime_error(
-          std::string("by ca.crt, other members would refuse tls.crt (") +
+          std::string(
+              "tls.crt fails verification against ca.crt, so other members would reject it (") +
           X509_verify_cert_error_string(X509_STORE_CTX_get_error(trial.get())) + ")");
     }
   }
@@ -134,7 +135,7 @@ void judge_member(SSL_CTX* context, const Holder& own, const std::string& id) {
 
 Loaded load(const Files& files, const CertificatesOptions& options, bool needs_own) {
   if (!files.authorities) {
-    throw std::runtime_error("it has no ca.crt");
+    throw std::runtime_error("the directory has no ca.crt");
   }
   Loaded loaded{.files = files, .context = std::make_shared<TlsContext>()};
   loaded.context->native = strict_context();
@@ -151,12 +152,12 @@ Loaded load(const Files& files, const CertificatesOptions& options, bool needs_o
   }
   const CertificateFacts& own = loaded.own.emplace(show_own(context, files));
   if (options.serves && own.end <= std::time(nullptr)) {
-    throw std::runtime_error("tls.crt ended on " + day_of(own.end));
+    throw std::runtime_error("tls.crt expired on " + day_of(own.end));
   }
   if (!options.member.empty()) {
     judge_member(context, own.holder, options.member);
   } else if (options.serves && own.holder.kind == Holder::Kind::client) {
-    throw std::runtime_error("tls.crt is that of a client, not of a server");
+    throw std::runtime_error("tls.crt is a client certificate, not a server certificate");
   }
   return loaded;
 }
@@ -188,12 +189,12 @@ struct Certificates::State {
       if (const Files files = read(); files != loaded.files) {
         std::exchange(loaded, load(files, options, loaded.own.has_value())).context->replaced =
             true;
-        options.tell(about("took what has changed; " + summary()));
+        options.tell(about("reloaded certificates; " + summary()));
       }
       flaw_told.clear();
     } catch (const std::runtime_error& flaw) {
       if (std::exchange(flaw_told, flaw.what()) != flaw.what()) {
-        options.warn(about(flaw_told + "; what it held before stays in use"));
+        options.warn(about(flaw_told + "; the previous certificates remain in use"));
       }
     }
     warn_of_end();
@@ -201,9 +202,8 @@ struct Certificates::State {
 
   std::string summary() const {
     const std::size_t count = loaded.authorities.size();
-    return (count == 1 ? "1 authority is" : std::to_string(count) + " authorities are") +
-           " trusted" +
-           (loaded.own ? ", tls.crt is of " + loaded.own->issuer + " and ends on " +
+    return (count == 1 ? "1 CA is" : std::to_string(count) + " CAs are") + " trusted" +
+           (loaded.own ? ", tls.crt was issued by " + loaded.own->issuer + " and expires on " +
                              day_of(loaded.own->end)
                        : "");
   }
@@ -216,7 +216,7 @@ struct Certificates::State {
     const std::string own = loaded.own ? near_end(loaded.own->end, now) : "";
     const std::string end = !last.empty() ? "ca.crt " + last : !own.empty() ? "tls.crt " + own : "";
     if (std::exchange(end_told, end) != end && !end.empty()) {
-      options.warn(about(end + "; `graftd cert renew` makes a new one"));
+      options.warn(about(end + "; `graftd cert renew` issues a new one"));
     }
   }
 
@@ -248,7 +248,7 @@ Certificates::Certificates(CertificatesOptions options)
   } catch (const std::runtime_error& flaw) {
     throw std::runtime_error(
         state.about(flaw.what()) +
-        "; `graftd cert` makes and renews a folder DIR/NAME for each node, server and client");
+        "; `graftd cert` creates and renews a directory DIR/NAME for each node, server and client");
   }
   state.warn_of_end();
   if (state.options.serves) {

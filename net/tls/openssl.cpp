@@ -84,7 +84,7 @@ void start() { OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_AT
 std::string take_reason() {
   const char* reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return reason == nullptr ? "no reason is given" : reason;
+  return reason == nullptr ? "unknown error" : reason;
 }
 
 void require(bool done, const std::string& what) {
@@ -100,14 +100,14 @@ std::vector<Owned<X509>> certificates_in(std::string_view pem, const std::string
     all.emplace_back(one);
   }
   require(!all.empty() && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE,
-          file + " does not hold whole certificates in PEM");
+          file + " does not contain valid PEM certificates");
   ERR_clear_error();
   return all;
 }
 
 Owned<EVP_PKEY> key_in(std::string_view pem, const std::string& file) {
   Owned<EVP_PKEY> key(PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, no_password, nullptr));
-  require(key != nullptr, file + " holds no key in PEM without a password");
+  require(key != nullptr, file + " does not contain an unencrypted PEM key");
   return key;
 }
 

@@ -84,19 +84,19 @@ std::string our_refusal(long verdict, const std::string& host) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return "its certificate has expired";
     case X509_V_ERR_CERT_REJECTED:
-      return "its certificate is not that of a member";
+      return "its certificate is not a member certificate";
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "its certificate is not for " + host +
-             "; call it by a name that `graftd cert show` tells";
+      return "its certificate is not valid for " + host +
+             "; connect with a name that `graftd cert show` lists";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      return "its certificate is of an authority that is not in ca.crt; both ends need -certs of "
-             "the same cluster";
+      return "its certificate was issued by a CA that is not in ca.crt; both sides need -certs "
+             "from the same cluster";
     default:
-      return std::string("its certificate is refused: ") + X509_verify_cert_error_string(verdict);
+      return std::string("its certificate was rejected: ") + X509_verify_cert_error_string(verdict);
   }
 }
 
@@ -104,16 +104,17 @@ std::string our_refusal(long verdict, const std::string& host) {
 std::string their_refusal() {
   switch (ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET) {
     case SSL_AD_CERTIFICATE_EXPIRED:
-      return "it says that tls.crt of -certs has expired; `graftd cert renew` makes a new one";
+      return "the remote side reports that tls.crt in -certs has expired; `graftd cert renew` "
+             "issues a new one";
     case SSL_AD_UNKNOWN_CA:
-      return "it does not trust the authority of tls.crt; both ends need -certs of the same "
-             "cluster";
+      return "the remote side does not trust the CA of tls.crt; both sides need -certs from the "
+             "same cluster";
     case SSL_AD_CERTIFICATE_REQUIRED:
-      return "it wants a certificate, and -certs has no tls.crt";
+      return "the remote side requires a client certificate, but -certs has no tls.crt";
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
     case SSL_AD_CERTIFICATE_UNKNOWN:
-      return "it refuses tls.crt of -certs";
+      return "the remote side rejected tls.crt in -certs";
     default:
       return "";
   }
@@ -159,7 +160,7 @@ struct TlsSession::State {
   Handshake refused() const {
     const long verdict = SSL_get_verify_result(ssl);
     const std::string known = verdict != X509_V_OK ? our_refusal(verdict, host) : their_refusal();
-    const std::string other = "the handshake of TLS failed: " + openssl::take_reason();
+    const std::string other = "the TLS handshake failed: " + openssl::take_reason();
     return {.end = Handshake::End::refused, .why = known.empty() ? other : known};
   }
 
@@ -221,12 +222,13 @@ void TlsSession::filled(std::size_t bytes) { state_->bytes.in_end += bytes; }
 std::optional<Handshake> TlsSession::shake_hands() {
   State& state = *state_;
   if (state.ssl == nullptr && !state.begin()) {
-    return Handshake{.why = "TLS cannot begin: " + openssl::take_reason()};
+    return Handshake{.why = "cannot start TLS: " + openssl::take_reason()};
   }
   if (state.bytes.in_end > 0 && !std::exchange(state.has_heard, true) && calls(state.role) &&
       state.bytes.in.front() != SSL3_RT_HANDSHAKE && state.bytes.in.front() != SSL3_RT_ALERT) {
-    return Handshake{.end = Handshake::End::plain,
-                     .why = "it speaks no TLS; start it with -certs, or ask it without"};
+    return Handshake{
+        .end = Handshake::End::plain,
+        .why = "the remote side does not use TLS; start it with -certs, or connect without -certs"};
   }
   ERR_clear_error();
   const int result = SSL_do_handshake(state.ssl);
@@ -242,9 +244,12 @@ std::optional<Handshake> TlsSession::shake_hands() {
 // A member without certificates hangs up on what is no frame.
 Handshake TlsSession::cut_short() const {
   if (state_->role == TlsRole::calling_member && !state_->has_heard) {
-    return {.end = Handshake::End::plain, .why = "it hung up at TLS; was it started with -certs?"};
+    return {.end = Handshake::End::plain,
+            .why =
+                "the remote side closed the connection during the TLS handshake; was it started "
+                "with -certs?"};
   }
-  return {.why = "the connection ended during the handshake of TLS"};
+  return {.why = "the connection ended during the TLS handshake"};
 }
 
 error_code TlsSession::flush(int socket) {

@@ -46,7 +46,8 @@ struct TlsSocket<Executor>::Shaking : std::enable_shared_from_this<Shaking> {
           }
           may_begin_tls({self->first.data(), size}, self->tolerates_plain)
               ? self->receive()
-              : self->done({.end = Handshake::End::plain, .why = "it speaks no TLS"});
+              : self->done(
+                    {.end = Handshake::End::plain, .why = "the remote side does not use TLS"});
         });
   }
 

@@ -17,7 +17,7 @@ constexpr std::uint32_t bucket_flag = 1;  // of an element
 
 std::string_view part(std::string_view bytes, std::size_t place, std::size_t size) {
   if (place > bytes.size() || size > bytes.size() - place) {
-    throw DamagedFile("it is cut off, or a page of it is damaged");
+    throw DamagedFile("the file is truncated or a page is corrupt");
   }
   return bytes.substr(place, size);
 }
@@ -78,7 +78,7 @@ BoltFile::BoltFile(std::string_view bytes) : bytes_(bytes) {
     }
   }
   if (!newest || std::ranges::find(sizes, newest->page_bytes) == sizes.end()) {
-    throw DamagedFile("neither of its first pages is whole");
+    throw DamagedFile("both meta pages are invalid");
   }
   page_bytes_ = newest->page_bytes;
   root_ = newest->root;
@@ -86,14 +86,14 @@ BoltFile::BoltFile(std::string_view bytes) : bytes_(bytes) {
 
 std::size_t BoltFile::page(std::uint64_t number) const {
   if (number >= bytes_.size() / page_bytes_) {
-    throw DamagedFile("it lacks a page that it names");
+    throw DamagedFile("a referenced page is missing");
   }
   return static_cast<std::size_t>(number) * page_bytes_;
 }
 
 void BoltFile::walk(std::size_t place, std::size_t& left, const Take& take) const {
   if (left-- == 0) {
-    throw DamagedFile("its pages lead in a circle");
+    throw DamagedFile("the page references form a cycle");
   }
   const auto flags = number_at<std::uint16_t>(bytes_, place + 8);
   const auto count = number_at<std::uint16_t>(bytes_, place + 10);
@@ -108,7 +108,7 @@ void BoltFile::walk(std::size_t place, std::size_t& left, const Take& take) cons
             .key = part(bytes_, key, key_bytes),
             .value = part(bytes_, key + key_bytes, number_at<std::uint32_t>(bytes_, at + 12))});
     } else {
-      throw DamagedFile("a page of it is none that holds keys");
+      throw DamagedFile("a page is neither a branch nor a leaf page");
     }
   }
 }

@@ -52,7 +52,7 @@ Cell read_key_value(std::string_view bytes) {
     }
   }
   if (!in.finished()) {
-    throw DamagedFile("a key of it cannot be read");
+    throw DamagedFile("a key cannot be decoded");
   }
   return cell;
 }
@@ -72,7 +72,7 @@ std::pair<LeaseId, Duration> read_lease(std::string_view bytes) {
     }
   }
   if (!in.finished() || id == LeaseId{}) {
-    throw DamagedFile("a lease of it cannot be read");
+    throw DamagedFile("a lease cannot be decoded");
   }
   return {id, std::chrono::seconds(seconds)};
 }
@@ -81,7 +81,7 @@ constexpr std::size_t revision_bytes = 17;
 
 Revision read_revision(std::string_view bytes) {
   if (bytes.size() < revision_bytes) {
-    throw DamagedFile("a revision of it cannot be read");
+    throw DamagedFile("a revision cannot be decoded");
   }
   std::uint64_t revision = 0;
   for (const char c : bytes.substr(0, 8)) {
@@ -171,7 +171,7 @@ BackupFlaw read_etcd_snapshot(std::string_view bytes, const BackupReader::Take& 
     if (!std::ranges::equal(sum, bytes.substr(bytes.size() - sum_bytes), [](auto own, char there) {
           return own == static_cast<std::uint8_t>(there);
         })) {
-      return "this snapshot of etcd does not match its checksum";
+      return "the etcd snapshot does not match its checksum";
     }
     bytes.remove_suffix(sum_bytes);
   }
@@ -179,7 +179,7 @@ BackupFlaw read_etcd_snapshot(std::string_view bytes, const BackupReader::Take& 
   try {
     read(bytes, reader, take);
   } catch (const DamagedFile& damage) {
-    return "this snapshot of etcd is damaged: " + std::string(damage.what());
+    return "the etcd snapshot is damaged: " + std::string(damage.what());
   }
   return reader.finish();
 }

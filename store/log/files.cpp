@@ -23,9 +23,9 @@ constexpr std::size_t mark_bytes_max = 4096;
 constexpr std::size_t wal_bytes_max = std::size_t{1} << 30;
 
 constexpr const char* way_out =
-    ". Nothing was changed. The node does not start, because it could have lost votes or entries "
-    "that it promised to keep: put back an intact copy of the whole directory as it was when the "
-    "node last stopped, or delete the directory and start the node with -join";
+    ". Nothing was changed. The node cannot start, because it may have lost votes or acknowledged "
+    "entries. Restore an intact copy of the whole directory as it was when the node last stopped, "
+    "or delete the directory and start the node with -join";
 
 [[noreturn]] void refuse(const DataDirectory& directory,
                          const std::string& name,
@@ -47,9 +47,9 @@ std::optional<DirectoryMark> read_mark(const DataDirectory& directory) {
 
 void check_node(const DataDirectory& directory, const NodeId& held, const NodeId& expected) {
   if (held != expected) {
-    throw StoreError("data directory " + directory.path() + " holds " + held.text + ", not " +
+    throw StoreError("data directory " + directory.path() + " belongs to " + held.text + ", not " +
                      expected.text + ": give " + expected.text +
-                     " a directory of its own, or start this one with -id " + held.text);
+                     " its own directory, or start this node with -id " + held.text);
   }
 }
 
@@ -61,10 +61,12 @@ void check_main_file(const DataDirectory& directory) {
     refuse(directory, "raft.db", "is missing");
   }
   if (!has_our_header(*header)) {
-    refuse(directory, "raft.db", "is damaged: its header is not the one of a log");
+    refuse(directory, "raft.db", "is damaged: invalid database header");
   }
   if (directory.holds("raft.db-journal")) {
-    refuse(directory, "raft.db-journal", "is not from graftd: another program wrote to raft.db");
+    refuse(directory,
+           "raft.db-journal",
+           "was not created by graftd: another program wrote to raft.db");
   }
 }
 
@@ -76,8 +78,8 @@ void check_wal(const DataDirectory& directory, const std::string& wal, const Dir
   } else if (!mark.stopped) {
     refuse(directory,
            "raft.db-wal",
-           "is missing or empty, but the node was not stopped in good order and its last writes "
-           "were there (other programs that open raft.db delete it)");
+           "is missing or empty, but the node did not shut down cleanly and this file held its "
+           "latest writes (other programs that open raft.db delete it)");
   }
 }
 
@@ -93,13 +95,13 @@ void check_against_mark(const DataDirectory& directory,
   if (stored.incarnation < noted.incarnation) {
     refuse(directory,
            "raft.db",
-           "is an old copy: it was started " + std::to_string(stored.incarnation.value) +
-               " times, its directory " + std::to_string(noted.incarnation.value) + " times");
+           "is an old copy: its incarnation is " + std::to_string(stored.incarnation.value) +
+               ", but the directory's is " + std::to_string(noted.incarnation.value));
   }
   if (mark.stopped && mark.rows && digest_of_rows(log.database) != *mark.rows) {
     refuse(directory,
            "raft.db",
-           "is an old copy: its term, vote or log are not those that the node stopped with");
+           "is an old copy: its term, vote or log differ from those recorded at shutdown");
   }
 }
 
@@ -135,7 +137,7 @@ NodeId node_in(const DataDirectory& directory) {
   const std::optional<DirectoryMark> mark = read_mark(directory);
   if (!mark) {
     throw StoreError("data directory " + directory.path() +
-                     " holds no node; give the directory of one, or say -id");
+                     " contains no node data; use an existing node's directory, or pass -id");
   }
   return mark->identity.node;
 }
@@ -157,7 +159,7 @@ std::unique_ptr<CheckedLog> check_log(DataDirectory& directory, const NodeId& ex
   if (mark) {
     check_against_mark(directory, *log, *mark);
   } else if (log->stored.identity.incarnation.value > 0) {
-    refuse(directory, "identity", "is missing beside raft.db");
+    refuse(directory, "identity", "is missing although raft.db exists");
   }
   log->first_start = !mark;
   log->stored.recovered.starts = read_starts(directory, log->stored.identity);

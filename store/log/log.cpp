@@ -301,7 +301,7 @@ std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster,
 
 void LogStore::write(const Write& write) {
   if (!write_if_space(write)) {
-    stop_on_failed_write(state_->path(), std::runtime_error("there is no space left"));
+    stop_on_failed_write(state_->path(), std::runtime_error("no space left on device"));
   }
 }
 

@@ -23,7 +23,7 @@ void take_only_row(Statement& statement, const std::string& what) {
 
 void expect_no_more(Statement& statement, const std::string& what) {
   if (statement.step()) {
-    throw LogDamage(what + " is there twice");
+    throw LogDamage(what + " is duplicated");
   }
 }
 
@@ -39,28 +39,28 @@ Identity read_identity(Statement& row) {
 }
 
 Position read_base(Statement& row) {
-  take_only_row(row, "the row in front of the first entry");
+  take_only_row(row, "the log base row");
   const Position base{{row.number(0)}, {row.number(1)}, {row.number(2)}};
-  check_sum(sum_of_base(base), row.number(3), "the row in front of the first entry");
-  expect_no_more(row, "the row in front of the first entry");
+  check_sum(sum_of_base(base), row.number(3), "the log base row");
+  expect_no_more(row, "the log base row");
   return base;
 }
 
 StateRow read_state(Statement& row) {
-  take_only_row(row, "the row with term and vote");
+  take_only_row(row, "the hard state row (term and vote)");
   StateRow state{.hard_state = {.term = {row.number(0)}, .vote = std::nullopt},
                  .end = {{row.number(2)}, {row.number(3)}, {row.number(4)}}};
   if (!row.is_null(1)) {
     state.hard_state.vote = NodeId{std::string(row.text(1))};
   }
-  check_sum(sum_of(state), row.number(5), "the row with term and vote");
-  expect_no_more(row, "the row with term and vote");
+  check_sum(sum_of(state), row.number(5), "the hard state row (term and vote)");
+  expect_no_more(row, "the hard state row (term and vote)");
   return state;
 }
 
 void check_entry(const Entry& entry, std::uint64_t sum, const Position& before) {
   if (entry.index != before.index.next()) {
-    throw LogDamage(name_of(before.index.next()) + " is missing (the next one there is " +
+    throw LogDamage(name_of(before.index.next()) + " is missing (the next stored entry is " +
                     std::to_string(entry.index.value) + ")");
   }
   check_sum(sum_of(entry), sum, name_of(entry.index));
@@ -91,21 +91,22 @@ std::vector<Entry> read_entries(Statement& row, Position before) {
 
 void check_format(Database& database) {
   if (database.number_of("PRAGMA application_id") != log_application_id) {
-    throw LogDamage("it is no log of graftd");
+    throw LogDamage("it is not a graftd log database");
   }
   const std::int64_t format = database.number_of("PRAGMA user_version");
   if (format > 0 && format != log_format) {
-    throw OtherFormat("has format " + std::to_string(format) + ", and this graftd knows format " +
-                      std::to_string(log_format) + " only");
+    throw OtherFormat("has format " + std::to_string(format) +
+                      ", but this version of graftd supports format " + std::to_string(log_format) +
+                      " only");
   }
   if (format != log_format || schema_of(database) != expected_schema()) {
-    throw LogDamage("its tables are not those of a log of graftd");
+    throw LogDamage("its schema is not that of a graftd log database");
   }
 }
 
 Digest digest_of_rows(Database& database) {
   const auto sum_in = [&](const std::string& table) {
-    return static_cast<std::uint64_t>(database.number_of("SELECT sum FROM " + table));
+    return static_cast<std::uint64_t>(database.number_of("SELECT checksum FROM " + table));
   };
   return {sum_in("state") + 3 * sum_in("base")};
 }

@@ -11,7 +11,7 @@ namespace graftd {
 
 namespace {
 
-constexpr const char* name = "starts";
+constexpr const char* name = "incarnations";
 constexpr std::string_view starts_title = "graftd starts, format 1\n";
 constexpr std::size_t bytes_max = std::size_t{1} << 20;
 
@@ -71,9 +71,9 @@ KnownStarts read_starts(const DataDirectory& directory, Identity& identity) {
   auto others = decode_starts(*bytes, identity);
   if (!others) {
     throw StoreError(directory.path_of(name) +
-                     " is damaged: it does not match its checksum. Put back an intact copy of the "
+                     " is damaged: it does not match its checksum. Restore an intact copy of the "
                      "whole directory as it was when the node last stopped; or delete this file, "
-                     "if you know that no older copy of the directory was put back");
+                     "if you are sure that the directory was not restored from an older copy");
   }
   return std::move(*others);
 }

@@ -5,7 +5,7 @@
 
 namespace graftd {
 
-// The file `starts`: the last starts of this directory, and the last one that is known of each
+// The file `incarnations`: the last starts of this directory, and the last known one of each
 // other server (core/raft/starts.cpp). It lies beside raft.db, so that a graftd that does not know
 // it goes on with the directory; without it nothing is known.
 

@@ -9,14 +9,14 @@ namespace graftd {
 namespace {
 
 constexpr std::array tables = {
-    "CREATE TABLE entry(idx INTEGER PRIMARY KEY, term INTEGER NOT NULL, chain INTEGER NOT NULL, "
-    "payload BLOB NOT NULL, sum INTEGER NOT NULL) STRICT",
-    "CREATE TABLE state(term INTEGER NOT NULL, vote TEXT, end_idx INTEGER NOT NULL, "
-    "end_term INTEGER NOT NULL, end_chain INTEGER NOT NULL, sum INTEGER NOT NULL) STRICT",
-    "CREATE TABLE identity(cluster TEXT NOT NULL, node TEXT NOT NULL, "
-    "directory INTEGER NOT NULL, incarnation INTEGER NOT NULL, sum INTEGER NOT NULL) STRICT",
-    "CREATE TABLE base(idx INTEGER NOT NULL, term INTEGER NOT NULL, chain INTEGER NOT NULL, "
-    "sum INTEGER NOT NULL) STRICT",
+    "CREATE TABLE entry(idx INTEGER PRIMARY KEY, term INTEGER NOT NULL, log_hash INTEGER NOT NULL, "
+    "payload BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT",
+    "CREATE TABLE state(term INTEGER NOT NULL, vote TEXT, end_idx INTEGER NOT NULL, end_term "
+    "INTEGER NOT NULL, end_log_hash INTEGER NOT NULL, checksum INTEGER NOT NULL) STRICT",
+    "CREATE TABLE identity(cluster TEXT NOT NULL, node TEXT NOT NULL, directory INTEGER NOT NULL, "
+    "incarnation INTEGER NOT NULL, checksum INTEGER NOT NULL) STRICT",
+    "CREATE TABLE base(idx INTEGER NOT NULL, term INTEGER NOT NULL, log_hash INTEGER NOT NULL, "
+    "checksum INTEGER NOT NULL) STRICT",
 };
 
 }  // namespace

@@ -42,24 +42,26 @@ std::string sql_to_append(std::size_t entries);
 struct LogStatements {
   Database& database;
 
-  Statement read_entries{database, "SELECT idx, term, chain, payload, sum FROM entry ORDER BY idx"};
-  Statement read_state{database, "SELECT term, vote, end_idx, end_term, end_chain, sum FROM state"};
+  Statement read_entries{database,
+                         "SELECT idx, term, log_hash, payload, checksum FROM entry ORDER BY idx"};
+  Statement read_state{database,
+                       "SELECT term, vote, end_idx, end_term, end_log_hash, checksum FROM state"};
   Statement read_identity{database,
-                          "SELECT cluster, node, directory, incarnation, sum FROM identity"};
-  Statement read_base{database, "SELECT idx, term, chain, sum FROM base"};
-  Statement read_position{database, "SELECT idx, term, chain FROM entry WHERE idx = ?"};
+                          "SELECT cluster, node, directory, incarnation, checksum FROM identity"};
+  Statement read_base{database, "SELECT idx, term, log_hash, checksum FROM base"};
+  Statement read_position{database, "SELECT idx, term, log_hash FROM entry WHERE idx = ?"};
 
   Statement cut{database, "DELETE FROM entry WHERE idx >= ?"};
   Statement compact{database, "DELETE FROM entry WHERE idx <= ?"};
-  Statement write_base{database, "UPDATE base SET idx = ?, term = ?, chain = ?, sum = ?"};
+  Statement write_base{database, "UPDATE base SET idx = ?, term = ?, log_hash = ?, checksum = ?"};
   Statement append_one{database, sql_to_append(1)};
   Statement append_many{database, sql_to_append(entries_at_once)};
-  Statement write_state{
-      database,
-      "UPDATE state SET term = ?, vote = ?, end_idx = ?, end_term = ?, end_chain = ?, sum = ?"};
+  Statement write_state{database,
+                        "UPDATE state SET term = ?, vote = ?, end_idx = ?, end_term = ?, "
+                        "end_log_hash = ?, checksum = ?"};
   Statement write_identity{
       database,
-      "UPDATE identity SET cluster = ?, node = ?, directory = ?, incarnation = ?, sum = ?"};
+      "UPDATE identity SET cluster = ?, node = ?, directory = ?, incarnation = ?, checksum = ?"};
 };
 
 void append_entries(LogStatements& statements, std::span<const Entry> entries);

@@ -125,7 +125,7 @@ bool holds_nothing_whole(std::string_view wal) {
 std::optional<std::string> damage_in_wal(std::string_view wal) {
   Frames frames(wal);
   if (!frames.sound_header()) {
-    return "its header is not the one of a write-ahead log";
+    return "invalid write-ahead log header";
   }
   const std::size_t bad = frames.sound_count();
   bool torn_ended = false;

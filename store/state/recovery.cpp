@@ -20,8 +20,8 @@ namespace graftd {
 namespace {
 
 constexpr const char* way_out_of_a_bad_state =
-    ". It was left as it is. The node does not start, because it would serve a state that is not "
-    "the cluster's: put back an intact copy of the whole directory as it was when the node last "
+    ". The file was not changed. The node cannot start, because its state may differ from the "
+    "cluster's. Restore an intact copy of the whole directory as it was when the node last "
     "stopped, or delete the directory and start the node with -join";
 
 [[noreturn]] void refuse(const DataDirectory& directory, const std::string& what) {
@@ -30,30 +30,31 @@ constexpr const char* way_out_of_a_bad_state =
 
 void check_header(const DataDirectory& directory) {
   if (!has_our_header(directory.read("state.db", 100).value_or(""))) {
-    refuse(directory, "is damaged: its header is not the one of a state");
+    refuse(directory, "is damaged: invalid database header");
   }
   if (directory.holds("state.db-journal")) {
-    refuse(directory, "has a journal that is not from graftd: another program wrote to it");
+    refuse(directory, "has a journal that was not created by graftd: another program wrote to it");
   }
 }
 
 void check_state_format(Database& database) {
   if (database.number_of("PRAGMA application_id") != state_application_id) {
-    throw LogDamage("it is no state of graftd");
+    throw LogDamage("it is not a graftd state database");
   }
   const std::int64_t format = database.number_of("PRAGMA user_version");
   if (format > 0 && format != state_format) {
-    throw OtherFormat("has format " + std::to_string(format) + ", and this graftd knows format " +
+    throw OtherFormat("has format " + std::to_string(format) +
+                      ", but this version of graftd supports format " +
                       std::to_string(state_format) + " only");
   }
   if (format != state_format || schema_of(database) != expected_state_schema()) {
-    throw LogDamage("its tables are not those of a state of graftd");
+    throw LogDamage("its schema is not that of a graftd state database");
   }
 }
 
 HeadRow read_head(Statement& read) {
   if (!read.step()) {
-    throw LogDamage("the head row is missing");
+    throw LogDamage("the snapshot row is missing");
   }
   HeadRow row{.generation = read.number(0),
               .node = {std::string(read.text(1))},
@@ -61,15 +62,15 @@ HeadRow read_head(Statement& read) {
               .head = {}};
   const std::string bytes(read.blob(3));
   if (sum_of(row, bytes).value != read.number(4)) {
-    throw LogDamage("the head row does not match its checksum");
+    throw LogDamage("the snapshot row does not match its checksum");
   }
   ByteReader in(bytes);
   row.head = read_snapshot_head(in);
   if (!in.finished()) {
-    throw LogDamage("the head row cannot be read");
+    throw LogDamage("the snapshot row cannot be read");
   }
   if (read.step()) {
-    throw LogDamage("the head row is there twice");
+    throw LogDamage("the snapshot row is duplicated");
   }
   return row;
 }
@@ -96,10 +97,10 @@ void read_records(CheckedState& state) {
     const std::string_view name = read.blob(0);
     const std::string_view bytes = read.blob(1);
     if (sum_of_record(generation, name, bytes).value != read.number(2)) {
-      throw LogDamage("record number " + std::to_string(number) + " does not match its checksum");
+      throw LogDamage("metadata row " + std::to_string(number) + " does not match its checksum");
     }
     if (!load_record({state.sessions, state.pages, state.leases}, name, bytes)) {
-      throw LogDamage("record number " + std::to_string(number) + " cannot be read");
+      throw LogDamage("metadata row " + std::to_string(number) + " cannot be read");
     }
   }
 }
@@ -145,7 +146,7 @@ void check_digest(const CheckedState& state) {
   if (state_digest(state.values, state.sessions) != state.row.head.digest) {
     throw LogDamage("its " + std::to_string(state.values.size()) + " keys and " +
                     std::to_string(state.sessions.size()) +
-                    " sessions do not add up to what was written: some are missing or too old");
+                    " sessions do not match the stored digest: some are missing or stale");
   }
 }
 
@@ -158,7 +159,7 @@ void check_origin(const DataDirectory& directory,
   }
   if (row.head.position.index < log_base.index) {
     refuse(directory,
-           "is an old copy: it has the state after entry " +
+           "is an old copy: its snapshot ends at entry " +
                std::to_string(row.head.position.index.value) + ", and the log begins after entry " +
                std::to_string(log_base.index.value));
   }
@@ -314,7 +315,7 @@ void CellLoader::load_rows(const Batch& batch) {
     const std::string_view value = rest.substr(row.key_bytes, row.value_bytes);
     rest.remove_prefix(row.key_bytes + row.value_bytes);
     if (sum_of_cell(generation_, key, value, row.revision).value != row.sum) {
-      throw LogDamage("large key number " + std::to_string(loaded_) +
+      throw LogDamage("large_value row " + std::to_string(loaded_) +
                       " does not match its checksum");
     }
     values_.update_value(key, row.revision, value);

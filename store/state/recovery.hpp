@@ -55,7 +55,7 @@ class CellLoader {
 
   // A part of a run; the oldest run first. Waits when load() lags.
   void add_part(std::string_view bytes);
-  // Behind all of them: a row of `cell`.
+  // Behind all of them: a row of `large_value`.
   void add(std::string_view key, Revision revision, std::string_view value, std::uint64_t sum);
   // Nothing more comes; always said.
   void end();

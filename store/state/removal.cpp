@@ -15,7 +15,7 @@ std::vector<std::string> files_of(const DataDirectory& directory) {
       files.push_back(database + suffix);
     }
   }
-  files.emplace_back("starts");
+  files.emplace_back("incarnations");
   files.emplace_back(last_file);
   std::erase_if(files, [&](const std::string& file) { return !directory.holds(file); });
   return files;

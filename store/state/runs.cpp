@@ -9,7 +9,7 @@ namespace graftd {
 
 namespace {
 
-// Such a value has a row in `cell`.
+// Such a value has a row in `large_value`.
 constexpr std::size_t large_value_bytes = 1000;
 // The oldest run is merged when those after it are as large, but not before there are so many
 // bytes.
@@ -322,7 +322,7 @@ std::optional<KeyWrite> RunPartReader::next() {
     write.value = in.text();
   }
   if (!in.ok() || (flags & ~(value_flag | counts_flag)) != 0) {
-    throw LogDamage("a part of a run cannot be read");
+    throw LogDamage("a part of a sorted run cannot be decoded");
   }
   rest_.remove_prefix(rest_.size() - in.left());
   return write;

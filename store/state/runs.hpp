@@ -26,9 +26,9 @@ namespace graftd {
 // changes nothing of the state, nor does erasing them afterwards, the oldest first. That a key was
 // erased has to be said as long as an older run may know it.
 //
-// What is large has pages of its own, and would be written twice: it has a row in `cell`, and the
-// runs say that the key was erased, or only its counts if it has some. Such a row is there while it
-// is true, and no longer.
+// What is large has pages of its own, and would be written twice: it has a row in `large_value`,
+// and the runs say that the key was erased, or only its counts if it has some. Such a row is there
+// while it is true, and no longer.
 
 // A part of a run: writes to keys, in the order of the keys, as bytes.
 void append_to_part(std::string& part, const KeyWrite& write);

@@ -32,8 +32,8 @@ bool has_state(const DataDirectory& directory, Position log_base) {
     throw StoreError(directory.path_of("state.db") +
                      " is missing, and the log begins after entry " +
                      std::to_string(log_base.index.value) +
-                     ": put back an intact copy of the whole directory, or delete the directory "
-                     "and start the node with -join");
+                     "; restore an intact copy of the whole directory, or delete the directory and "
+                     "start the node with -join");
   }
   return false;
 }
@@ -311,7 +311,7 @@ std::uint64_t StateStore::write(const StateWrite& write) {
   const std::optional<std::uint64_t> bytes = write_if_space(write);
   if (!bytes) {
     stop_on_failed_write(state_->directory.path_of("state.db"),
-                         std::runtime_error("there is no space left"));
+                         std::runtime_error("no space left on device"));
   }
   return *bytes;
 }

@@ -12,16 +12,16 @@ namespace {
 // `run` has an index of its own: where rows lie in their key's tree, SQLite reads all of each row
 // that it compares a key with.
 constexpr std::array state_tables = {
-    "CREATE TABLE cell(generation INTEGER NOT NULL, key BLOB NOT NULL, revision INTEGER NOT NULL, "
-    "value BLOB NOT NULL, sum INTEGER NOT NULL, PRIMARY KEY(generation, key)) STRICT, WITHOUT "
-    "ROWID",
-    "CREATE TABLE record(generation INTEGER NOT NULL, name BLOB NOT NULL, bytes BLOB NOT NULL, "
-    "sum INTEGER NOT NULL, PRIMARY KEY(generation, name)) STRICT, WITHOUT ROWID",
+    "CREATE TABLE large_value(generation INTEGER NOT NULL, key BLOB NOT NULL, revision INTEGER NOT "
+    "NULL, value BLOB NOT NULL, checksum INTEGER NOT NULL, PRIMARY KEY(generation, key)) STRICT, "
+    "WITHOUT ROWID",
+    "CREATE TABLE metadata(generation INTEGER NOT NULL, name BLOB NOT NULL, bytes BLOB NOT NULL, "
+    "checksum INTEGER NOT NULL, PRIMARY KEY(generation, name)) STRICT, WITHOUT ROWID",
     "CREATE TABLE run(generation INTEGER NOT NULL, number INTEGER NOT NULL, part INTEGER NOT NULL, "
-    "writes INTEGER NOT NULL, bytes BLOB NOT NULL, sum INTEGER NOT NULL) STRICT",
+    "writes INTEGER NOT NULL, bytes BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT",
     "CREATE UNIQUE INDEX run_part ON run(generation, number, part)",
-    "CREATE TABLE head(generation INTEGER NOT NULL, node TEXT NOT NULL, "
-    "directory INTEGER NOT NULL, head BLOB NOT NULL, sum INTEGER NOT NULL) STRICT",
+    "CREATE TABLE snapshot(generation INTEGER NOT NULL, node TEXT NOT NULL, directory INTEGER NOT "
+    "NULL, head BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT",
 };
 
 }  // namespace
@@ -78,7 +78,7 @@ void create_state_tables(Database& database, const NodeId& node, DirectoryId dir
   for (const char* table : state_tables) {
     database.execute(table);
   }
-  database.execute("INSERT INTO head VALUES (0, '', 0, x'', 0)");
+  database.execute("INSERT INTO snapshot VALUES (0, '', 0, x'', 0)");
   StateStatements statements{database};
   write_head_row(statements, {.generation = 1, .node = node, .directory = directory, .head = {}});
   transaction.commit();

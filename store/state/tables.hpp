@@ -13,7 +13,7 @@ constexpr std::int64_t state_format = 6;
 // "grfs": `file` and we know whose database it is.
 constexpr std::int64_t state_application_id = 0x67726673;
 
-// The one row of `head`: which cells and records count, and what they are.
+// The one row of `snapshot`: which cells and records count, and what they are.
 struct HeadRow {
   std::uint64_t generation = 0;
   NodeId node;
@@ -48,28 +48,30 @@ std::string expected_state_schema();
 struct StateStatements {
   Database& database;
 
-  Statement read_head{database, "SELECT generation, node, directory, head, sum FROM head"};
+  Statement read_head{database, "SELECT generation, node, directory, head, checksum FROM snapshot"};
   Statement read_cells{
-      database, "SELECT key, revision, value, sum FROM cell WHERE generation = ? ORDER BY key"};
-  Statement read_records{database,
-                         "SELECT name, bytes, sum FROM record WHERE generation = ? ORDER BY name"};
+      database,
+      "SELECT key, revision, value, checksum FROM large_value WHERE generation = ? ORDER BY key"};
+  Statement read_records{
+      database, "SELECT name, bytes, checksum FROM metadata WHERE generation = ? ORDER BY name"};
   Statement write_head{
-      database, "UPDATE head SET generation = ?, node = ?, directory = ?, head = ?, sum = ?"};
-  Statement write_cell{database, "INSERT OR REPLACE INTO cell VALUES (?, ?, ?, ?, ?)"};
-  Statement erase_cell{database, "DELETE FROM cell WHERE generation = ? AND key = ?"};
-  Statement has_cells{database, "SELECT EXISTS(SELECT 1 FROM cell WHERE generation = ?)"};
-  Statement write_record{database, "INSERT OR REPLACE INTO record VALUES (?, ?, ?, ?)"};
-  Statement erase_record{database, "DELETE FROM record WHERE generation = ? AND name = ?"};
+      database,
+      "UPDATE snapshot SET generation = ?, node = ?, directory = ?, head = ?, checksum = ?"};
+  Statement write_cell{database, "INSERT OR REPLACE INTO large_value VALUES (?, ?, ?, ?, ?)"};
+  Statement erase_cell{database, "DELETE FROM large_value WHERE generation = ? AND key = ?"};
+  Statement has_cells{database, "SELECT EXISTS(SELECT 1 FROM large_value WHERE generation = ?)"};
+  Statement write_record{database, "INSERT OR REPLACE INTO metadata VALUES (?, ?, ?, ?)"};
+  Statement erase_record{database, "DELETE FROM metadata WHERE generation = ? AND name = ?"};
   // In the order in which they were written.
   Statement list_runs{database,
                       "SELECT number, sum(length(bytes)), sum(writes) FROM run WHERE generation = "
                       "? GROUP BY number ORDER BY number"};
   Statement read_parts{database,
-                       "SELECT number, part, writes, bytes, sum FROM run WHERE generation = ? "
+                       "SELECT number, part, writes, bytes, checksum FROM run WHERE generation = ? "
                        "ORDER BY number, part"};
   Statement read_next_part{database,
-                           "SELECT number, part, writes, bytes, sum FROM run WHERE generation = ? "
-                           "AND number = ? AND part >= ? ORDER BY part LIMIT 1"};
+                           "SELECT number, part, writes, bytes, checksum FROM run WHERE generation "
+                           "= ? AND number = ? AND part >= ? ORDER BY part LIMIT 1"};
   Statement write_part{database, "INSERT INTO run VALUES (?, ?, ?, ?, ?, ?)"};
   Statement erase_parts_before{database,
                                "DELETE FROM run WHERE generation = ? AND number = ? AND part < ?"};
@@ -80,19 +82,17 @@ struct StateStatements {
                         "LIMIT ?)"};
   // What no generation that counts needs; some at a time.
   Statement erase_older{database,
-                        "DELETE FROM cell WHERE (generation, key) IN (SELECT generation, key FROM "
-                        "cell WHERE generation < ? LIMIT 2000)"};
+                        "DELETE FROM large_value WHERE (generation, key) IN (SELECT generation, "
+                        "key FROM large_value WHERE generation < ? LIMIT 2000)"};
   Statement erase_newer{database,
-                        "DELETE FROM cell WHERE (generation, key) IN (SELECT generation, key FROM "
-                        "cell WHERE generation > ? LIMIT 2000)"};
-  Statement erase_older_records{
-      database,
-      "DELETE FROM record WHERE (generation, name) IN (SELECT generation, name FROM record WHERE "
-      "generation < ? LIMIT 2000)"};
-  Statement erase_newer_records{
-      database,
-      "DELETE FROM record WHERE (generation, name) IN (SELECT generation, name FROM record WHERE "
-      "generation > ? LIMIT 2000)"};
+                        "DELETE FROM large_value WHERE (generation, key) IN (SELECT generation, "
+                        "key FROM large_value WHERE generation > ? LIMIT 2000)"};
+  Statement erase_older_records{database,
+                                "DELETE FROM metadata WHERE (generation, name) IN (SELECT "
+                                "generation, name FROM metadata WHERE generation < ? LIMIT 2000)"};
+  Statement erase_newer_records{database,
+                                "DELETE FROM metadata WHERE (generation, name) IN (SELECT "
+                                "generation, name FROM metadata WHERE generation > ? LIMIT 2000)"};
   Statement erase_older_runs{database,
                              "DELETE FROM run WHERE (generation, number, part) IN (SELECT "
                              "generation, number, part FROM run WHERE generation < ? LIMIT 100)"};
@@ -101,8 +101,8 @@ struct StateStatements {
                              "generation, number, part FROM run WHERE generation > ? LIMIT 100)"};
   Statement newest_generation{
       database,
-      "SELECT max(coalesce((SELECT max(generation) FROM cell), 0), coalesce((SELECT "
-      "max(generation) FROM record), 0), coalesce((SELECT max(generation) FROM run), 0))"};
+      "SELECT max(coalesce((SELECT max(generation) FROM large_value), 0), coalesce((SELECT "
+      "max(generation) FROM metadata), 0), coalesce((SELECT max(generation) FROM run), 0))"};
 };
 
 void write_head_row(StateStatements& statements, const HeadRow& row);

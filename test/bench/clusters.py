@@ -156,7 +156,7 @@ class Graftd(Cluster):
     def unsaved(self):
         """Entries that the state on the disk lacks, on the node that lacks most."""
         reports = [ask(f"http://{self.endpoint(node)}/v1/status") for node in self.running()]
-        return max(report["applied"] - report["snapshot"] for report in reports)
+        return max(report["applied_index"] - report["snapshot_index"] for report in reports)
 
     def is_ready(self, node):
         try:

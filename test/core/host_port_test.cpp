@@ -98,7 +98,7 @@ TEST_CASE("an IPv6 address stands in brackets, and nothing else does") {
   check_refused({{"::1", "looks like an IPv6 address without brackets"},
                  {"::1:11000", "looks like an IPv6 address without brackets"},
                  {"[::1:11000", "has no closing bracket"},
-                 {"[::1]x:11000", "has something between the bracket and the port"},
+                 {"[::1]x:11000", "has extra characters between the bracket and the port"},
                  {"[node0]:11000", "has no IPv6 address between the brackets"},
                  {"[]:1", "has no IPv6 address between the brackets"}});
 }
@@ -106,8 +106,8 @@ TEST_CASE("an IPv6 address stands in brackets, and nothing else does") {
 TEST_CASE("a host is a name") {
   check_refused({{"", "has no host"},
                  {":11000", "has no host"},
-                 {"no de:1", "has a character that no host name has"},
-                 {"u@a:1", "has a character that no host name has"},
+                 {"no de:1", "has an invalid character in the host name"},
+                 {"u@a:1", "has an invalid character in the host name"},
                  {std::string(254, 'a') + ":1", "has a host name longer than 253 characters"}});
 }
 

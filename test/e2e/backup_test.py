@@ -111,7 +111,7 @@ class Backups(unittest.TestCase):
         restoring.wait()
         refused = run_graftd(*node.command()[1:])
         self.assertEqual(refused.returncode, 1)
-        self.assertIn(b"has only a part of a backup", refused.stderr)
+        self.assertIn(b"contains a partial restore", refused.stderr)
         self.assertEqual(self.restored().get("a").body, b'{"a":"1"}')
 
     def test_a_damaged_or_foreign_file_is_refused_and_nothing_is_written(self):
@@ -123,7 +123,7 @@ class Backups(unittest.TestCase):
         place = self.file + ".new"
         refused = run_graftd("restore", "-id", "a", self.file, place)
         self.assertEqual(refused.returncode, 1)
-        self.assertIn(b"its end is missing; nothing was written", refused.stderr)
+        self.assertIn(b"the backup is truncated; nothing was written", refused.stderr)
         self.assertFalse(os.path.exists(place))
         taken = run_graftd("restore", "-id", "a", self.file, self.cluster.nodes[0].directory)
         self.assertEqual(taken.returncode, 1)

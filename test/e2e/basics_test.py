@@ -123,7 +123,7 @@ class Join(unittest.TestCase):
                 status = victim.status()
                 return status and any(
                     member["id"] == victim.id and member["role"] == "voter" and
-                    member["directory"] == status["directory"] for member in cluster.members())
+                    member["storage_id"] == status["storage_id"] for member in cluster.members())
             wait_until("the wiped node as a voter", votes_with_its_new_directory)
             cluster.wait_caught_up()
             self.assertEqual(victim.get("user", level="local").json(), {"user": "kj"})
@@ -135,7 +135,7 @@ class Join(unittest.TestCase):
             body = json.dumps({"id": "ghost", "addr": "127.0.0.1:1"})
             answer = cluster.nodes[0].ask("POST", "/join?timeout=500ms", body)
             self.assertEqual(answer.status, 504, answer.body)
-            self.assertIn("server ghost is a member now", answer.json()["error"]["message"])
+            self.assertIn("server ghost is now a member", answer.json()["error"]["message"])
             voters = [m["id"] for m in cluster.members() if m["role"] == "voter"]
             self.assertEqual(sorted(voters), ["node0", "node1", "node2"])
             self.assertEqual(cluster.nodes[1].put("still", "there").status, 200)

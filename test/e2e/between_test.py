@@ -133,7 +133,7 @@ class Entrypoint(unittest.TestCase):
                 ["sh", os.path.join(os.path.dirname(HEALTH), "entrypoint.sh"), *words],
                 env={"PATH": f"{tools}:{os.environ['PATH']}", **environment}, check=True,
                 capture_output=True, text=True, timeout=10)
-        self.assertEqual(run.stdout == "true\n", "says -insecure" in run.stderr)
+        self.assertEqual(run.stdout == "true\n", "runs with -insecure" in run.stderr)
         return run.stdout == "true\n"
 
     def test_a_server_trusts_its_network_and_says_so_unless_it_has_certificates(self):

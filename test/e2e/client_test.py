@@ -208,4 +208,4 @@ class Words(unittest.TestCase):
             for words in (["status"], ["members"], ["leader"]):
                 run = ask([server], *words)
                 self.assertEqual(run.returncode, 3, words)
-                self.assertIn(b"no JSON", run.stderr)
+                self.assertIn(b"not JSON", run.stderr)

@@ -22,7 +22,7 @@ class Consistency(unittest.TestCase):
             self.cluster.kill_leaders(2, 1.0)
             told = run.communicate(timeout=40)[0].decode()
         self.assertEqual(run.returncode, 0, told)
-        self.assertRegex(told, r"^linearizable: \d{3,} answers to 16 clients at \d+ keys\n$")
+        self.assertRegex(told, r"^linearizable: \d{3,} responses to 16 clients on \d+ keys\n$")
         self.assertEqual(self.cluster.client("ls").stdout, b"")
 
     def test_old_values_are_found_out_and_shown(self):

@@ -86,7 +86,7 @@ class SpokenTo(unittest.TestCase):
         for path, body in (("txn", {"success": [{"request_range": one}] * 100 + [put]}),
                            ("deleterange", {**every, "prev_kv": True})):
             answer = follower.ask("POST", "/v3/kv/" + path, json.dumps(body))
-            self.assertIn("was carried out, but what it read is larger", answer.json()["message"])
+            self.assertIn("was applied, but the data it read is larger", answer.json()["message"])
         self.assertEqual(follower.get("z").json(), {"z": "done"})
         self.assertEqual(follower.ask("GET", "/v1/kv/k5").status, 404)
 

@@ -58,7 +58,7 @@ class FullDisk(unittest.TestCase):
                 self.write(others[i % 2], f"k{i}", "x" * 10_000, acknowledged)
             wait_until("the leader to stop", lambda: not leader.alive())
             self.assertIn("cannot write to", leader.errors())
-            self.assertIn("a failed write is never tried again", leader.errors())
+            self.assertIn("a failed write is never retried", leader.errors())
             next_leader(others)
             for i in range(60, 70):
                 self.write(others[i % 2], f"k{i}", "y", acknowledged)
@@ -110,7 +110,7 @@ class FullDisk(unittest.TestCase):
                 disk.fill(room)
                 wait_until("the node to see it", lambda: node.status()["disk_space"] != "enough")
                 answer = node.put("b", "2")
-                self.assertEqual((answer.status, answer.error_code), (503, "read_only_disk"))
+                self.assertEqual((answer.status, answer.error_code), (503, "no_space"))
                 self.assertIn("free some space", answer.json()["error"]["message"])
                 self.assertEqual(node.get("a").json(), {"a": "1"})
                 self.assertEqual(node.get("b").status, 404)

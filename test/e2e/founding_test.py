@@ -9,7 +9,7 @@ import time
 import unittest
 import zlib
 
-from harness import Cluster, wait_until
+from harness import Cluster, run_graftd, wait_until
 from identity_test import http_addresses
 
 
@@ -100,7 +100,7 @@ class Strangers(unittest.TestCase):
             cluster.wait_leader()
             self.assertTrue(greet(node, call_of_a_stranger(node)))
             self.assertEqual(node.get("a").json(), {"a": "1"})
-            wait_until("told", lambda: "and both go on" in node.errors())
+            wait_until("told", lambda: "and both keep running" in node.errors())
             self.assertNotIn("delete", node.errors())
 
     def test_what_a_stranger_says_of_addresses_breaks_no_link(self):
@@ -129,11 +129,11 @@ class Strangers(unittest.TestCase):
                 if member["id"] == leader.id:
                     continue
                 victim = next(node for node in cluster.nodes if node.id == member["id"])
-                call = greeting(own, leader.id, sender=victim.id, directory=member["directory"])
+                call = greeting(own, leader.id, sender=victim.id, directory=member["storage_id"])
                 with socket.create_connection(("127.0.0.1", leader.raft_port), 5) as link:
                     link.sendall(call)
                     self.assertTrue(link.recv(4096))
-                    wait_until("refused", lambda: "an older process" in victim.errors())
+                    wait_until("refused", lambda: "this process is superseded" in victim.errors())
                 wait_until("linked again", lambda: any(
                     one["id"] == victim.id and one["reachable"] for one in cluster.members()))
                 self.assertEqual(victim.put("still", victim.id).status, 200)
@@ -176,7 +176,7 @@ class Alone(unittest.TestCase):
             self.assertEqual(founder.get("mine").json(), {"mine": "1"})
             founder.terminate()
             founder.start()
-            wait_until("the others call", lambda: "and both go on" in founder.errors())
+            wait_until("the others call", lambda: "and both keep running" in founder.errors())
             time.sleep(1.5)  # they call twice a second
             self.assertEqual(len(cluster.alive()), 3)
 
@@ -220,7 +220,10 @@ class Opening(unittest.TestCase):
             for path in ("/readyz", "/metrics", "/v1/status"):
                 answer = second.ask("GET", path, timeout=2.0)
                 self.assertEqual(answer.status, 503, path)
-                self.assertIn(b"waits for the cluster", answer.body)
+                self.assertIn(b"waiting for its cluster", answer.body)
+            checked = run_graftd("node", "check",
+                                 *first.command("-join", http_addresses([second]))[2:])
+            self.assertIn(f"{second.http_port}: this node is starting", checked.stdout.decode())
             self.assertEqual(second.put("colour", "old", timeout=1.0).status, 503)
             self.assertIn(f"127.0.0.1:{first.http_port}", second.errors())
             first.start()
@@ -245,7 +248,7 @@ class Peers(unittest.TestCase):
             founder.start("-peers", http_addresses(cluster.nodes))
             wait_until("ready", lambda: is_ready(founder))
             answer = founder.ask("GET", "/readyz")
-            self.assertIn(b"but: this cluster has 1 of the 3 nodes of -peers", answer.body)
+            self.assertIn(b"warning: the cluster is waiting for a quorum: it has 1 of the 3 nodes in -peers", answer.body)
             for method, path in (("DELETE", "/v1/kv/a"), ("POST", "/v1/leases?ttl=1m"),
                                  ("GET", "/v1/leases"), ("GET", "/v1/kv?prefix=a")):
                 self.assertEqual(founder.ask(method, path).status, 503, (method, path))
@@ -270,7 +273,7 @@ class Peers(unittest.TestCase):
                 refused = founder.put("vanish", "1")
                 error = refused.json()["error"]
                 self.assertEqual((refused.status, error["retryable"]), (503, True))
-                self.assertIn("1 of the 3 nodes of -peers", error["message"])
+                self.assertIn("1 of the 3 nodes in -peers", error["message"])
                 self.assertEqual(founder.get("a").status, 503)
                 founder.terminate()
             founder.start("-peers", peers)
@@ -291,7 +294,7 @@ class Peers(unittest.TestCase):
             cluster.wait_voters(3)
             first = cluster.nodes[0]
             wait_until("known on the disk", lambda: not os.path.exists(
-                os.path.join(first.directory, "gathering")))
+                os.path.join(first.directory, "awaiting-quorum")))
             for node in cluster.nodes[:0:-1]:
                 wait_until(f"{node.id} removed", lambda node=node: first.ask(
                     "DELETE", f"/v1/members/{node.id}").status in (200, 404))

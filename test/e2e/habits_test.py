@@ -87,7 +87,7 @@ LACKS = [
     ("client cas a b c", "-if-revision"),
     ("client setnx a b", "-if-absent"),
     ("client set a b EX 10", "nothing was written"),
-    ("client expire a 10", "goes by itself"),
+    ("client expire a 10", "a key that expires"),
     ("client backup x.db", "snapshot save FILE"),
     ("backup", "snapshot save"),
     ("client kv export", "snapshot save FILE"),
@@ -96,8 +96,8 @@ LACKS = [
     ("client auth enable", "docs/operations/security.md"),
     ("client --cacert x get a", "TLS"),
     ("client -endpoints https://a:1 get a", "TLS"),
-    ("agent -dev", "in a directory"),
-    ("leave", "stays a member"),
+    ("agent -dev", "needs a data directory"),
+    ("leave", "remains a member"),
 ]
 
 
@@ -122,7 +122,7 @@ class WrongLines(unittest.TestCase):
                                     (["chaos", "status"], "CHAOS_RECORD", "CHAOS_RECORDS")):
             run = run_graftd(*words, environment={f"GRAFTD_{typed}": "127.0.0.1:1"})
             self.assertEqual(run.returncode, 2, words)
-            self.assertIn(f"its name is GRAFTD_{meant}\n", run.stderr.decode())
+            self.assertIn(f"did you mean GRAFTD_{meant}?\n", run.stderr.decode())
             self.assertEqual(
                 run_graftd(words[0], "--help", environment={f"GRAFTD_{typed}": "1"}).returncode, 0)
 
@@ -130,7 +130,7 @@ class WrongLines(unittest.TestCase):
         told = run_client("status", "node1", environment={"GRAFTD_ENDPOINTS": "a:1"}).stderr
         self.assertNotIn(b"in the environment", told)
         told = run_client("status", environment={"GRAFTD_ENDPOINTS": "a:x"}).stderr
-        self.assertIn(b"GRAFTD_ENDPOINTS in the environment says so", told)
+        self.assertIn(b"set by GRAFTD_ENDPOINTS in the environment", told)
 
     def test_every_program_and_verb_tells_its_version(self):
         version = run_graftd("--version").stdout
@@ -206,7 +206,7 @@ class Files(unittest.TestCase):
     def test_what_cannot_be_read_is_no_value(self):
         with Server(200) as server:
             for word, why in ((f"@{os.path.dirname(os.path.abspath(__file__))}", b"Is a directory"),
-                              ("@home", b"No such file"), ("@/dev/zero", b"longer than 64 MiB")):
+                              ("@home", b"No such file"), ("@/dev/zero", b"exceeds 64 MiB")):
                 run = ask([server], "put", "k", word)
                 self.assertEqual(run.returncode, 2, run.stderr)
                 self.assertIn(why, run.stderr)
@@ -230,14 +230,14 @@ class Members(unittest.TestCase):
             for words in (["leader", "transfer"], ["members", "remove"], ["members", "promote"]):
                 run = cluster.client(*words, "node9")
                 self.assertEqual(run.returncode, 1, run.stderr)
-                self.assertIn(b'there is no member "node9"; there are node0\n', run.stderr)
+                self.assertIn(b'unknown member "node9"; the members are node0\n', run.stderr)
             run = cluster.client("members", "remove", f"127.0.0.1:{node.http_port}")
             self.assertIn(b"that is the address of node0\n", run.stderr)
 
 
 class Nobody(unittest.TestCase):
     def test_who_named_no_endpoint_is_told_how_when_nobody_answers(self):
-        hint = b"Nobody said where the nodes are"
+        hint = b"No endpoint was specified"
         run = run_client("-timeout", "100ms", "-endpoints", f"127.0.0.1:{Ports.take()}", "get", "k")
         self.assertEqual(run.returncode, 3)
         self.assertNotIn(hint, run.stderr)
@@ -261,8 +261,8 @@ class Status(unittest.TestCase):
             run = ask([one, two, three], "status")
             lines = run.stdout.decode().splitlines()
             self.assertEqual(len(lines), 4)
-            self.assertIn("hears no leader", lines[2])
-            self.assertIn("no answer", lines[3])
+            self.assertIn("no leader", lines[2])
+            self.assertIn("no response", lines[3])
             self.assertEqual(run.returncode, 1)
             self.assertNotIn(b"\x1b", run.stdout)
 
@@ -285,10 +285,10 @@ class Status(unittest.TestCase):
             self.assertEqual(run_client(*asked).stderr, b"")
             other.kill()
             said = wait_until("the leader to miss it", lambda: run_client(*asked).stderr)
-            self.assertIn(f"the leader does not hear {other.id};".encode(), said)
+            self.assertIn(f"the leader cannot reach {other.id};".encode(), said)
             leader.kill()
             alone = wait_until("nobody to lead", lambda: next(
-                (run for run in [run_client(*asked)] if b"hears no leader" in run.stdout), None))
+                (run for run in [run_client(*asked)] if b"no leader" in run.stdout), None))
             self.assertEqual((alone.returncode, alone.stderr), (1, b""))
 
     def test_endpoints_of_different_clusters_are_pointed_out(self):
@@ -304,7 +304,7 @@ class Status(unittest.TestCase):
             run = run_client("-endpoints",
                              f"127.0.0.1:{hung.getsockname()[1]},{one.endpoint}", "status")
             self.assertLess(time.monotonic() - begin, 3)
-            self.assertIn(b"no answer", run.stdout)
+            self.assertIn(b"no response", run.stdout)
 
     def test_w_looks_again_and_again(self):
         with Server(200, b"v") as server:
@@ -316,7 +316,7 @@ class Status(unittest.TestCase):
                 look.terminate()
             run = ask([server], "-w", "put", "k", "v")
             self.assertEqual(run.returncode, 2)
-            self.assertIn(b"only reads", run.stderr)
+            self.assertIn(b"read-only commands", run.stderr)
 
 
 class Terminal(unittest.TestCase):
@@ -370,4 +370,4 @@ class Bench(unittest.TestCase):
                 told = bench.communicate(timeout=30)[1]
             self.assertEqual(node.status()["keys"], 1)
             self.assertEqual(told.count(b"\n"), 2, "progress is for terminals")
-            self.assertIn(b"it ended before anything was measured", told)
+            self.assertIn(b"the benchmark ended before anything was measured", told)

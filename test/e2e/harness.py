@@ -308,8 +308,8 @@ class Cluster:
             statuses = [node.status() for node in self.alive()]
             if not all(statuses):
                 return False
-            highest = max(status["commit"] for status in statuses)
-            return all(status["applied"] == highest for status in statuses)
+            highest = max(status["commit_index"] for status in statuses)
+            return all(status["applied_index"] == highest for status in statuses)
         wait_until("all nodes on one level", level)
 
     def endpoints(self):

@@ -73,7 +73,7 @@ class Hashicorp(unittest.TestCase):
                 self.assertNotEqual(first, second)
                 state = self.state(vizor)
                 self.assertEqual(state["nodes"][first]["alive"], "stopped")
-                self.assertIn(f"{first} is down. {second} leads · 2 of 3 up · ",
+                self.assertIn(f"{first} is down. {second} is the leader · 2 of 3 up · ",
                               state["verdict"]["text"])
                 self.assertEqual(vizor.ask("/api/checks")["checks"], [])
                 self.check_events(vizor, first, second)

@@ -152,7 +152,7 @@ class Locks(unittest.TestCase):
             client("put", "c", "2")  # takes it off the lease
             wait_until("the end of a", lambda: client("get", "a").returncode == 1)
             self.assertEqual(client("lease", "show", lease).stdout.decode().split()[-1], "b")
-            self.assertEqual(client("lease", "end", lease).returncode, 0)
+            self.assertEqual(client("lease", "revoke", lease).returncode, 0)
             self.assertEqual(client("ls").stdout, b"c\n")
             self.assertEqual(client("lease", "renew", lease).returncode, 1)
 

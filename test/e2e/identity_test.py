@@ -133,7 +133,7 @@ class OldCopies(unittest.TestCase):
                        leader.get("other", "local").status == 200)
             self.assertEqual(leader.get("k").status, 404)
             leader.terminate()
-            leader.directory = os.path.join(leader.directory, "overruled-1")
+            leader.directory = os.path.join(leader.directory, "diverged-1")
             leader.start("-force-new-cluster")
             wait_until("what it had", lambda: (leader.status() or {}).get("leader") and
                        leader.get("k").json() == {"k": "confirmed 4"})
@@ -148,7 +148,7 @@ class Names(unittest.TestCase):
             second.log_path = lambda kind: f"{second.directory}.{kind}"
             second.start("-join", http_addresses(cluster.nodes))
             self.assertEqual(second.process.wait(15), 4)
-            self.assertIn("and it runs; give the new server another -id", second.errors())
+            self.assertIn("is already running; give the new server another -id", second.errors())
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
             cluster.wait_voters(3)
             self.assertEqual(len(cluster.alive()), 3)
@@ -162,7 +162,7 @@ class Names(unittest.TestCase):
             node.process.send_signal(signal.SIGCONT)
             clone.start("-join", http_addresses([leader]))
             self.assertEqual(clone.process.wait(15), 4)
-            self.assertIn(f"is a copy of that of {node.id}, which runs at", clone.errors())
+            self.assertIn(f"is a copy of the directory of {node.id}, which is running at", clone.errors())
             self.assertEqual(len(cluster.alive()), 3)
             next(other for other in cluster.nodes if other not in (node, leader)).kill()
             self.assertEqual(leader.put("a", "1").status, 200)
@@ -187,7 +187,7 @@ class Names(unittest.TestCase):
             wait_until("the clone is a member", lambda: (clone.status() or {}).get("leader"))
             node.process.send_signal(signal.SIGCONT)
             self.assertEqual(node.process.wait(15), 4)
-            self.assertIn("this is an older process", node.errors())
+            self.assertIn("this process is superseded", node.errors())
             self.assertEqual(leader.put("a", "1").status, 200)
 
     def test_M21_the_machine_that_a_member_has_left_comes_back(self):
@@ -206,7 +206,7 @@ class Names(unittest.TestCase):
             cluster.wait_caught_up()
             other.kill()
             left.start()
-            wait_until("refused", lambda: "runs elsewhere with another copy" in left.errors())
+            wait_until("refused", lambda: "is already running with another copy" in left.errors())
             self.assertEqual(leader.put("a", "1").status, 200)  # with the vote of `moved`
             self.assertEqual(moved.get("a").status, 200)
             self.assertNotIn("has forgotten", leader.errors())

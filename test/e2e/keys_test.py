@@ -119,7 +119,7 @@ class Keys(unittest.TestCase):
             self.nodes[0].ask("POST", "/key", json.dumps(pairs))
         refused = self.nodes[0].ask("DELETE", "/v1/kv?prefix=k")
         self.assertEqual(refused.status, 400, refused.body)
-        self.assertIn(b"10000 keys can go at once", refused.body)
+        self.assertIn(b"10000 keys can be deleted at once", refused.body)
         self.assertEqual(self.nodes[1].ask("DELETE", "/v1/kv?prefix=k&limit=5").json()["results"],
                          [{"deleted": 5}])
         self.assertEqual(self.cluster.client("del", "-prefix", "k").stdout, b"11995 deleted\n")

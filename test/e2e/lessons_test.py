@@ -54,7 +54,7 @@ class Lessons(unittest.TestCase):
         with self.open() as vizor:
             lesson = lesson_of(vizor, name)
             self.assertFalse(any(step.get("seen") for step in lesson["steps"]), name)
-            self.assertEqual(command(vizor, do="lesson", lesson=name).status, 200)
+            self.assertEqual(command(vizor, action="lesson", lesson=name).status, 200)
             wait_until(f"all of {name}", lambda: all(
                 step.get("seen") for step in lesson_of(vizor, name)["steps"]), deadline_s=45,
                 pause_s=0.2)
@@ -73,18 +73,18 @@ class Lessons(unittest.TestCase):
     def test_a_learner_does_what_he_likes(self):
         with self.open() as vizor:
             first = wait_until("a leader", lambda: leader(vizor))
-            told = command(vizor, do="put", key="colour", value="green").json()
-            self.assertEqual((told["exit"], told["said"]), (0, "confirmed\n"))
-            self.assertEqual(command(vizor, do="kill", node=first).status, 200)
+            told = command(vizor, action="put", key="colour", value="green").json()
+            self.assertEqual((told["exit"], told["output"]), (0, "committed\n"))
+            self.assertEqual(command(vizor, action="kill", node=first).status, 200)
             wait_until("another leader", lambda: leader(vizor) not in (None, first))
-            self.assertEqual(command(vizor, do="kill", node="node9").status, 400)
+            self.assertEqual(command(vizor, action="kill", node="node9").status, 400)
 
     def test_others_do_not_reach_it(self):
         refused = subprocess.run([graftd(), "vizor", "lessons", "-addr", "0.0.0.0:8095"],
                                  capture_output=True, text=True, timeout=20, check=False,
                                  env=clean_environment())
         self.assertEqual(refused.returncode, 2)
-        self.assertIn("for this machine", refused.stderr)
+        self.assertIn("loopback only", refused.stderr)
 
     def test_another_vizor_says_how_to_begin(self):
         with Vizor(self.directory) as vizor:

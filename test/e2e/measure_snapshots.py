@@ -85,7 +85,7 @@ def percentile(values, share):
 def settled(node, behind=40):
     """Its snapshots have caught up with what was written, up to so many entries."""
     status = node.status()
-    return status and status["applied"] - status["snapshot"] <= behind and status
+    return status and status["applied_index"] - status["snapshot_index"] <= behind and status
 
 
 def measure_restart(keys):
@@ -97,11 +97,11 @@ def measure_restart(keys):
         wait_until("snapshots", lambda: settled(node, 1000), 300, 0.2)
         with Writers(node, keys, threads=8, pause_s=0) as writers:
             wait_until("a log of 16,000 entries",
-                       lambda: node.status()["last"] - node.status()["log_first"] > 16000, 300, 0.2)
+                       lambda: node.status()["last_index"] - node.status()["first_index"] > 16000, 300, 0.2)
         wait_until("snapshots", lambda: settled(node, 8192), 300, 0.2)
         status = node.status()
-        print(f"restart: {status['keys']} keys, {status['last'] - status['log_first'] + 1} entries "
-              f"in the log, {status['last'] - status['snapshot']} of them behind the snapshot, "
+        print(f"restart: {status['keys']} keys, {status['last_index'] - status['first_index'] + 1} entries "
+              f"in the log, {status['last_index'] - status['snapshot_index']} of them behind the snapshot, "
               f"state.db {os.path.getsize(node.directory + '/state.db') >> 20} MiB, "
               f"{len(writers.times)} single writes")
         for how in ("kill", "kill", "stop"):
@@ -199,7 +199,7 @@ def measure_wipe(keys):
             took = time.monotonic() - begin
             slowest = max(spent for start, spent in writers.times if start >= begin)
         cluster.wait_caught_up()
-        states = {node.status()["state"] for node in cluster.nodes}
+        states = {node.status()["state_hash"] for node in cluster.nodes}
         print(f"wipe: a voter again after {took:.1f} s (bound: 30 s), {len(writers.times)} writes "
               f"meanwhile, {writers.failed} failed, slowest {slowest * 1000:.0f} ms, "
               f"{'one state' if len(states) == 1 else 'DIFFERENT STATES'}")

@@ -206,7 +206,7 @@ class LostQuorum(unittest.TestCase):
             node = cluster.nodes[0]
             node.start("-force-new-cluster")
             self.assertEqual(node.process.wait(20), 1)
-            self.assertIn("holds no node", node.errors())
+            self.assertIn("contains no node data", node.errors())
             both = run_graftd("node", "-id", "x", "-force-new-cluster", "-join", "127.0.0.1:1",
                               node.directory)
             self.assertEqual(both.returncode, 2)

@@ -58,15 +58,15 @@ class Operated(unittest.TestCase):
         words = ["node", "check", "-config", self.settings()]
         run = run_graftd(*words)
         self.assertEqual(run.returncode, 0, run.stdout)
-        self.assertRegex(run.stdout.decode(), r"(?m)^\w+ +disk +half of \d+ syncs took up to ")
+        self.assertRegex(run.stdout.decode(), r"(?m)^\w+ +disk +fsync latency over \d+ writes: p50 ")
         self.assertEqual(files_in(self.cluster.directory), [self.settings()])
         self.cluster.start()
         before = files_in(self.cluster.directory)
         run = run_graftd(*words)
         self.assertEqual(run.returncode, 1, run.stdout)
-        for sentence in ("error    ports      -haddr: cannot listen at "
+        for sentence in ("error    ports      -haddr: cannot listen on "
                          f"127.0.0.1:{self.node.http_port}: Address already in use",
-                         "is this node running already?"):
+                         "is this node already running?"):
             self.assertIn(sentence, run.stdout.decode())
         self.assertEqual(files_in(self.cluster.directory), before)
 
@@ -76,22 +76,22 @@ class Operated(unittest.TestCase):
                  f"127.0.0.1:{Ports.take()}", os.path.join(self.cluster.directory, "node1")]
         run = run_graftd(*other, "-join", f"127.0.0.1:{self.node.http_port}")
         self.assertEqual(run.returncode, 0, run.stdout)
-        self.assertIn("answers, and its clock differs by less than", run.stdout.decode())
+        self.assertIn("is reachable, and its clock differs by less than", run.stdout.decode())
         self.assertNotIn("already", run.stdout.decode())
         other[3] = "node0"
         run = run_graftd(*other, "-join", f"127.0.0.1:{self.node.http_port}")
         self.assertEqual(run.returncode, 1, run.stdout)
-        self.assertIn("there is a member node0 already, and it runs at", run.stdout.decode())
+        self.assertIn("member node0 is already running at", run.stdout.decode())
         run = run_graftd(*other, "-insecure", "-join", f"192.0.2.1:{self.node.http_port}")
         self.assertEqual(run.returncode, 1, run.stdout)
-        self.assertIn("each machine reaches only itself", run.stdout.decode())
-        self.assertIn("nobody of -join answers", run.stdout.decode())
+        self.assertIn("is a loopback address; use one", run.stdout.decode())
+        self.assertIn("no -join address passed the check", run.stdout.decode())
 
     def test_a_directory_with_files_of_others_is_asked_about(self):
         os.mkdir(self.node.directory)
         with open(os.path.join(self.node.directory, "letter.txt"), "w", encoding="utf-8") as file:
             file.write("mine")
-        sentence = f"{self.node.directory} holds no node yet, but other files: letter.txt; is it"
+        sentence = f"{self.node.directory} has no node data yet, but contains other files: letter.txt; is it"
         run = run_graftd("node", "check", "-config", self.settings())
         self.assertEqual(run.returncode, 0, run.stdout)
         self.assertIn(f"warning  directory  {sentence}", run.stdout.decode())
@@ -134,7 +134,7 @@ class Operated(unittest.TestCase):
         self.cluster.start()
         wait_until("readiness", lambda: self.node.ask("GET", "/readyz").status == 200)
         text = self.node.ask("GET", "/readyz").body.decode()
-        self.assertRegex(text, r"^ok: node0 leads in term \d+\nok: this node is a voter\nok: .*\n$")
+        self.assertRegex(text, r"^ok: node0 is the leader in term \d+\nok: this node is a voter\nok: .*\n$")
 
 
 if __name__ == "__main__":

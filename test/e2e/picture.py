@@ -42,7 +42,7 @@ def take(directory):
         client = write_on(cluster, vizor)
         try:
             leader = cluster.wait_leader()
-            wait_until("enough writes", lambda: leader.status()["commit"] > WRITES_BEFORE)
+            wait_until("enough writes", lambda: leader.status()["commit_index"] > WRITES_BEFORE)
             subprocess.run(["node", PAGE, vizor.url + "/", str(leader.process.pid), directory],
                            stdin=subprocess.DEVNULL, timeout=60, check=True)
         finally:

@@ -81,7 +81,7 @@ class Sessions(unittest.TestCase):
             self.assertEqual(cluster.nodes[2].get("k").json(), {"k": "2"})
             other = put_in_session(cluster.nodes[0].http_port, "c:1", {"k": "3"})
             self.assertEqual(other[0], 409, other)
-            self.assertIn(b"another write", other[1])
+            self.assertIn(b"different write", other[1])
             for key in ("c", "c:", ":1", "c:0", "c:x", "c:-1"):
                 self.assertEqual(put_in_session(cluster.nodes[0].http_port, key, {"k": "3"})[0],
                                  400, key)
@@ -113,7 +113,7 @@ class Sessions(unittest.TestCase):
                 self.assertEqual(told[0], 200, told)
             ended = put_in_session(node.http_port, "a:1", {"k": "a"})
             self.assertEqual(ended[0], 409, ended)
-            self.assertIn(b"has ended", ended[1])
+            self.assertIn(b"has expired or was evicted", ended[1])
             self.assertEqual(node.get("k").json(), {"k": "c"})
 
     def test_K1_every_write_exactly_once_while_leaders_are_killed(self):

@@ -32,15 +32,15 @@ class Snapshots(unittest.TestCase):
             cluster.wait_leader()
             write_keys(node, 0, 12000)
             status = wait_until("a snapshot", lambda: self.compacted(node))
-            print(f"         {status['last']} entries, snapshot at {status['snapshot']}, log from "
-                  f"{status['log_first']}, {status['log_bytes']} bytes")
+            print(f"         {status['last_index']} entries, snapshot at {status['snapshot_index']}, log from "
+                  f"{status['first_index']}, {status['log_bytes']} bytes")
             self.assertLess(status["log_bytes"], 600000)
-            before = node.status()["state"]
+            before = node.status()["state_hash"]
             node.kill()
             node.start()
             cluster.wait_leader()
             self.assertEqual(node.get("k7").json()["k7"], f"11007 {VALUE}")
-            self.assertEqual(node.status()["state"], before)
+            self.assertEqual(node.status()["state_hash"], before)
             self.assertEqual(node.status()["keys"], 1000)
 
     def test_S1_a_node_that_was_away_long_comes_back_by_the_state(self):
@@ -49,14 +49,14 @@ class Snapshots(unittest.TestCase):
             leader = cluster.wait_leader()
             away = next(node for node in cluster.nodes if node is not leader)
             write_keys(leader, 0, 500)
-            last = away.status()["last"]
+            last = away.status()["last_index"]
             away.kill()
             write_keys(leader, 500, 8000)
-            wait_until("compaction", lambda: leader.status()["log_first"] > last + 1)
+            wait_until("compaction", lambda: leader.status()["first_index"] > last + 1)
             away.start()
             cluster.wait_caught_up()
             status = wait_until("its state", lambda: self.same_state(leader, away))
-            self.assertGreater(status["log_first"], last)
+            self.assertGreater(status["first_index"], last)
             # Events are gathered for a moment before they are written.
             wait_until("the event", lambda: '"snap.install"' in self.events_of(away))
             away.kill()
@@ -82,13 +82,13 @@ class Snapshots(unittest.TestCase):
             writer.join(20)
             cluster.wait_leader()
             cluster.wait_caught_up()
-            states = {node.status()["state"] for node in cluster.nodes}
+            states = {node.status()["state_hash"] for node in cluster.nodes}
             self.assertEqual(len(states), 1)
-            self.assertGreater(min(node.status()["snapshot"] for node in cluster.nodes), 0)
+            self.assertGreater(min(node.status()["snapshot_index"] for node in cluster.nodes), 0)
             for key, value in acknowledged.items():
                 self.assertEqual(cluster.nodes[0].get(key).json()[key], value)
             print(f"         {len(acknowledged)} keys, snapshots at "
-                  + " ".join(str(node.status()["snapshot"]) for node in cluster.nodes))
+                  + " ".join(str(node.status()["snapshot_index"]) for node in cluster.nodes))
 
     def test_D14_a_state_that_is_missing_is_named(self):
         with Cluster(1, FLAGS) as cluster:
@@ -106,13 +106,13 @@ class Snapshots(unittest.TestCase):
     @staticmethod
     def compacted(node):
         status = node.status()
-        return status if status and status["log_first"] > 1 else None
+        return status if status and status["first_index"] > 1 else None
 
     @staticmethod
     def same_state(one, other):
         first, second = one.status(), other.status()
-        same = first and second and first["applied"] == second["applied"]
-        return second if same and first["state"] == second["state"] else None
+        same = first and second and first["applied_index"] == second["applied_index"]
+        return second if same and first["state_hash"] == second["state_hash"] else None
 
     @staticmethod
     def events_of(node):

@@ -125,7 +125,7 @@ class BadStart(unittest.TestCase):
         self.cluster.wait_leader()
         shutil.rmtree(self.node.directory)
         self.assertNotEqual(self.node.process.wait(10), 0)
-        self.assertIn("was deleted while this node ran", self.node.errors())
+        self.assertIn("was deleted while this node was running", self.node.errors())
 
     def test_a_directory_that_cannot_be_made(self):
         sentence(self, run_graftd(*self.command(directory="/proc/graftd-e2e")), 1)
@@ -144,7 +144,7 @@ class BadStart(unittest.TestCase):
         user = NOBODY if os.geteuid() == 0 else None
         said = sentence(self, run_graftd(*self.command(), user=user), 1)
         self.assertIn(directory, said)
-        self.assertIn("may not use it", said)
+        self.assertIn("does not have permission", said)
         self.assertEqual(os.listdir(directory), [])
 
     def test_a_corrupt_log_is_refused_and_left_as_it_is(self):

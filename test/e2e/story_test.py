@@ -23,7 +23,7 @@ class Story(unittest.TestCase):
 
     def now(self):
         """The headline of the page."""
-        return " ".join(map(text, self.vizor.ask("/api/story")["now"]["head"]))
+        return " ".join(map(text, self.vizor.ask("/api/story")["now"]["title"]))
 
     def newest(self, kind=None):
         """The newest incident, if it is of this kind."""
@@ -37,37 +37,39 @@ class Story(unittest.TestCase):
 
     def test_a_killed_leader_is_told_within_a_second(self):
         old = self.cluster.wait_leader()
-        wait_until("a cluster that is well", lambda: self.now() == f"All is well. {old} leads.")
+        wait_until("a cluster that is well",
+                   lambda: self.now() == f"All is well. {old} is the leader.")
         old.kill()
         killed = time.monotonic()
         new = self.cluster.wait_leader()
-        wait_until("the headline", lambda: self.now() == f"{old} is down. {new} leads.")
+        wait_until("the headline", lambda: self.now() == f"{old} is down. {new} is the leader.")
         took_s = time.monotonic() - killed
         self.assertLess(took_s, 1.0)
         incident = wait_until("the incident", lambda: self.newest("leader-stopped"))
-        self.assertRegex(text(incident["head"]), f"^{old} .*{new} took over after [0-9.]+ m?s")
+        self.assertRegex(text(incident["title"]), f"^{old} .*{new} took over after [0-9.]+ m?s")
         self.assertEqual((incident["leader"], incident["to"] is None), (new.id, True))
         self.assertLess(incident["no_writes_ms"], 1000)
 
         old.start()
-        wait_until("its return", lambda: self.now() == f"All is well. {new} leads.")
+        wait_until("its return", lambda: self.now() == f"All is well. {new} is the leader.")
         incident = wait_until("the end of the incident",
                               lambda: (self.newest("leader-stopped") or {}).get("to") and
                               self.newest())
-        head = text(incident["head"])
+        head = text(incident["title"])
         self.assertTrue(self.status_line().endswith(" " + head), self.status_line())
         told = json.loads(self.cluster.client("status", "-o", "json").stdout)
         self.assertEqual([one["incident"]["text"] for one in told], [head] * 3)
 
         self.cluster.client("leader", "transfer", old.id)
-        wait_until("the handover", lambda: self.newest("leader-handed-over"))
-        self.assertEqual(text(self.newest()["head"]), f"{new} handed over to {old}, as asked.")
+        wait_until("the handover", lambda: self.newest("leader-transferred"))
+        self.assertEqual(text(self.newest()["title"]),
+                         f"{new} transferred leadership to {old} on request.")
 
     def test_members_come_and_go(self):
         gone = next(node for node in self.cluster.nodes if node != self.cluster.wait_leader())
         self.cluster.client("members", "remove", gone.id)
         removed = wait_until("the removal", lambda: self.newest("member-removed"))
-        self.assertEqual(text(removed["head"]), f"{gone} was removed, as asked.")
+        self.assertEqual(text(removed["title"]), f"{gone} was removed on request.")
         wait_until("who is left", lambda: self.now().startswith("All is well."))
         wait_until("the end of who was removed", lambda: gone.id not in
                    self.vizor.ask("/api/status")["state"]["nodes"])

@@ -128,7 +128,7 @@ class Page(unittest.TestCase):
         self.addCleanup(forger.server_close)
         self.addCleanup(forger.shutdown)
         threading.Thread(target=forger.serve_forever, daemon=True).start()
-        put = json.dumps({"do": "put", "key": "user", "value": "kj"})
+        put = json.dumps({"action": "put", "key": "user", "value": "kj"})
         with Cluster(1) as cluster, Vizor(cluster.directory, "serve", "-allow-chaos") as vizor:
             event = {"v": 1, "run": "r", "node": "a-node", "inc": 1, "seq": 1, "hlc": [10**15, 0],
                      "wall": 10**15, "mono": 1, "lvl": "info", "mod": "raft", "type": "node.start",

@@ -53,7 +53,7 @@ class Tail(unittest.TestCase):
         with self.serve("-tail", self.path("n1.log"), "-tail", self.path("n2.log"),
                         "-tail", "n3=-", stdin=subprocess.PIPE) as vizor:
             self.wait_role(vizor, "n1", "leader")
-            self.assertIn("n2.log is not there yet; vizor waits for it", self.said())
+            self.assertIn("n2.log does not exist yet; waiting for it", self.said())
             follows = hclog("entering follower state", **{"leader-id": "7a1b"})
             self.write("n2.log", follows)
             vizor.process.stdin.write(follows.encode())
@@ -62,7 +62,7 @@ class Tail(unittest.TestCase):
             self.wait_role(vizor, "n3", "follower")
             state = self.state(vizor)
             self.assertEqual(state["verdict"]["text"],
-                             "All is well. n1 leads · 3 of 3 up · 0 committed")
+                             "All is well. n1 is the leader · 3 of 3 up · 0 committed")
             for node in state["nodes"].values():
                 self.assertTrue(node["inferred"])
                 self.assertEqual(node["leader"], "n1")
@@ -71,7 +71,7 @@ class Tail(unittest.TestCase):
             self.assertEqual(leads["inferred"]["role"], "leader")
             vizor.process.stdin.close()
             wait_until("the end of the input",
-                       lambda: "the standard input has ended" in self.said())
+                       lambda: "standard input was closed" in self.said())
             self.assertTrue(vizor.answers())
 
     def test_a_growing_file_loses_no_line_over_renaming_and_emptying(self):
@@ -84,7 +84,7 @@ class Tail(unittest.TestCase):
                 self.write("raft.log", line[20:])
                 if number == 1000:
                     # A file that comes and goes between two looks is never seen.
-                    wait_until("it is followed", lambda: "raft.log is there now" in self.said())
+                    wait_until("it is followed", lambda: "raft.log now exists" in self.said())
                     os.rename(self.path("raft.log"), self.path("raft.log.1"))
                 elif number == 2000:
                     # What was not read when a file is emptied is lost: so it is read first.
@@ -93,7 +93,7 @@ class Tail(unittest.TestCase):
                     self.write("raft.log", "==> begun anew\n")
             wait_until("all lines", lambda: len(self.numbers(vizor)) >= count)
             self.assertEqual(self.numbers(vizor), list(range(count)))
-            self.assertIn("raft.log was emptied; vizor reads it from its beginning", self.said())
+            self.assertIn("raft.log was truncated; reading it from the beginning", self.said())
 
     @staticmethod
     def numbers(vizor):
@@ -120,7 +120,7 @@ class Tail(unittest.TestCase):
     def test_what_cannot_be_followed_is_refused_with_a_reason(self):
         told = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.take()}", "-tail", self.directory)
         self.assertEqual(told.returncode, 1)
-        self.assertIn("it is a directory; give the file that the program writes", told.stderr)
+        self.assertIn("it is a directory; specify the program's log file", told.stderr)
         told = run("vizor", "serve", "-tail", "a/x.log", "-tail", "b/x.log")
         self.assertEqual(told.returncode, 2)
         self.assertIn('would both be node "x"', told.stderr)
@@ -135,7 +135,7 @@ class Piped(unittest.TestCase):
                                      capture_output=True, timeout=60, check=False,
                                      env=clean_environment())
             self.assertEqual(checked.returncode, 0, checked.stderr)
-            self.assertIn("all properties hold", checked.stdout)
+            self.assertIn("all invariants hold", checked.stdout)
             with open(path, "rb") as recorded, \
                     Vizor(directory, "replay", "-", stdin=recorded) as vizor:
                 self.assertGreaterEqual(vizor.ask("/api/status")["journal"]["next"],

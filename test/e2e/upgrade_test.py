@@ -77,8 +77,8 @@ class UpgradeTest(unittest.TestCase):
     @staticmethod
     def is_level(cluster, node):
         statuses = [each.status() for each in cluster.nodes]
-        return all(statuses) and node.status()["applied"] + 50 >= max(
-            status["commit"] for status in statuses)
+        return all(statuses) and node.status()["applied_index"] + 50 >= max(
+            status["commit_index"] for status in statuses)
 
     @staticmethod
     def lost_on(node, acknowledged):

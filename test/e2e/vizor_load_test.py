@@ -37,7 +37,7 @@ class Load(unittest.TestCase):
         """The record's end, once it holds all that was sent."""
         def look():
             status = vizor.ask("/api/status")
-            return status if status["unsettled"] == 0 and status["journal"]["next"] >= count else None
+            return status if status["reorder_buffer"] == 0 and status["journal"]["next"] >= count else None
         return wait_until(f"{count} events", look, 60)
 
     def assert_nothing_lost(self, status, sent):

@@ -33,7 +33,7 @@ class Recorded(unittest.TestCase):
         self.assertEqual(simulate(self.path + ".again", 3), lines)
         checked = run("vizor", "check", self.path)
         self.assertEqual(checked.returncode, 0, checked.stdout)
-        self.assertIn("all properties hold", checked.stdout)
+        self.assertIn("all invariants hold", checked.stdout)
 
     def test_a_simulated_run_is_in_the_order_in_which_it_happened(self):
         """Though its servers' monotonic clocks are up to an hour apart."""
@@ -93,7 +93,7 @@ class Kept(unittest.TestCase):
                 refused = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.take()}",
                               "-store", store)
                 self.assertEqual(refused.returncode, 1)
-                self.assertIn("another vizor keeps its record in", refused.stderr)
+                self.assertIn("another vizor is using", refused.stderr)
 
     @staticmethod
     def settled(vizor):

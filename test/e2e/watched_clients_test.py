@@ -89,7 +89,7 @@ class WatchedClients(unittest.TestCase):
         self.assertIn(b"2 events did not reach vizor at " + nobody.encode(), told.stderr)
         wrong = run_client("-vizor", "ftp://nowhere", "get", "k")
         self.assertEqual(wrong.returncode, 2)
-        self.assertIn(b"is no address of a vizor", wrong.stderr)
+        self.assertIn(b"is not a vizor URL", wrong.stderr)
 
 
 if __name__ == "__main__":

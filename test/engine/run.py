@@ -87,7 +87,7 @@ class Walk:
         try:
             self.engine.script("base-image.sh", BASE)
         except engines.Failed as error:
-            if "debootstrap did not work" in str(error) or "not be fetched" in str(error):
+            if "debootstrap failed" in str(error) or "not be fetched" in str(error):
                 raise engines.Impossible(str(error)) from error
             raise
         try:

@@ -60,7 +60,7 @@ TEST_CASE("a name server that does not answer holds nobody longer than asked for
   const auto found = look_up("node0", 11000, 50ms, stuck.resolver());
   const auto took = std::chrono::steady_clock::now() - begin;
   REQUIRE(found.has_error());
-  CHECK(found.error().message == "the name could not be looked up in time");
+  CHECK(found.error().message == "DNS lookup timeout");
   CHECK(took >= 50ms);
   CHECK(took < 5s);
   stuck.gate.set_value();
@@ -72,7 +72,7 @@ TEST_CASE("an unknown name is told with the reason") {
   };
   const auto found = look_up("node0", 11000, 10s, unknown);
   REQUIRE(found.has_error());
-  CHECK(found.error().message.starts_with("the name is not known ("));
+  CHECK(found.error().message.starts_with("cannot resolve the host name ("));
 }
 
 TEST_CASE("look-ups that hang are limited, and are made again when they have ended") {
@@ -81,7 +81,7 @@ TEST_CASE("look-ups that hang are limited, and are made again when they have end
   for (int i = 0; i < 40; ++i) {
     const auto found = look_up("node0", 11000, 0s, stuck.resolver());
     REQUIRE(found.has_error());
-    refused += found.error().message == "too many names are being looked up already" ? 1 : 0;
+    refused += found.error().message == "too many DNS lookups are in progress" ? 1 : 0;
   }
   CHECK(refused == 8);
   stuck.gate.set_value();

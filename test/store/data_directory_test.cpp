@@ -45,10 +45,9 @@ TEST_CASE("a missing directory is made, for its owner alone") {
 TEST_CASE("a second process is told who owns the directory") {
   const Scratch scratch;
   const DataDirectory directory(scratch / "data");
-  const std::string sentence = "cannot use " + (scratch / "data") + ": process " +
-                               std::to_string(getpid()) +
-                               " uses it; stop that process, or give this node a directory of its "
-                               "own";
+  const std::string sentence =
+      "cannot use " + (scratch / "data") + ": process " + std::to_string(getpid()) +
+      " has locked it; stop that process, or give this node its own data directory";
   const ChildEnd child = in_child([&] { const DataDirectory second(scratch / "data"); });
   CHECK(child.exit_code == 1);
   CHECK(child.errors == sentence + "\n");
@@ -71,9 +70,9 @@ TEST_CASE("missing parents are made, and open to others as usual") {
   CHECK(mode_of(scratch / "a/b/c") == 0700);
   CHECK((mode_of(scratch / "a/b") & 0700) == 0700);
   std::filesystem::create_symlink(scratch / "nowhere/at/all", scratch / "dangling");
-  CHECK(refusal_at(scratch / "dangling/data") == "cannot make " + (scratch / "dangling/data") +
+  CHECK(refusal_at(scratch / "dangling/data") == "cannot create " + (scratch / "dangling/data") +
                                                      ": " + (scratch / "dangling") +
-                                                     " is not a directory; give another path");
+                                                     " is not a directory; use another path");
 }
 
 TEST_CASE("a volume of root that is open to a group is used with a warning") {
@@ -95,7 +94,7 @@ TEST_CASE("a volume of root that is open to a group is used with a warning") {
     const DataDirectory directory(volume);
     throw std::runtime_error(directory.warning());
   });
-  CHECK(child.errors.starts_with("cannot keep others out of " + volume));
+  CHECK(child.errors.starts_with("cannot restrict the permissions of " + volume));
   CHECK(mode_of(volume) == 02775);
   CHECK(mode_of(volume + "/lock") == 0600);
 }
@@ -104,10 +103,10 @@ TEST_CASE("a file is no directory, and no parent of one") {
   const Scratch scratch;
   put_bytes(scratch / "file", "precious");
   CHECK(refusal_at(scratch / "file") ==
-        "cannot use " + (scratch / "file") + ": it is a file, not a directory; give another path");
-  CHECK(refusal_at(scratch / "file/data") == "cannot make " + (scratch / "file/data") + ": " +
+        "cannot use " + (scratch / "file") + ": it is a file, not a directory; use another path");
+  CHECK(refusal_at(scratch / "file/data") == "cannot create " + (scratch / "file/data") + ": " +
                                                  (scratch / "file") +
-                                                 " is not a directory; give another path");
+                                                 " is not a directory; use another path");
   CHECK(bytes_of(scratch / "file") == "precious");
 }
 
@@ -116,11 +115,11 @@ TEST_CASE("symbolic links are not followed, neither to the directory nor out of 
   std::filesystem::create_directory(scratch / "real");
   std::filesystem::create_symlink(scratch / "real", scratch / "link");
   CHECK(refusal_at(scratch / "link") ==
-        "cannot use " + (scratch / "link") + ": it is a symbolic link; give the path it points to");
+        "cannot use " + (scratch / "link") + ": it is a symbolic link; use the path it points to");
   put_bytes(scratch / "victim", "precious");
   std::filesystem::create_symlink(scratch / "victim", scratch / "real/lock");
   CHECK(refusal_at(scratch / "real") == "cannot use " + (scratch / "real/lock") +
-                                            ": it is a symbolic link; give the path it points to");
+                                            ": it is a symbolic link; use the path it points to");
   std::filesystem::remove(scratch / "real/lock");
   std::filesystem::create_symlink(scratch / "victim", scratch / "real/identity.new");
   DataDirectory directory(scratch / "real");
@@ -154,9 +153,9 @@ TEST_CASE("a read-only file system is named as such") {
     test::skip("mount requires CAP_SYS_ADMIN");
     return;
   }
-  CHECK(child.errors == "cannot use " + path +
-                            "/lock: the file system is read-only; mount it writable, or give a "
-                            "directory elsewhere\n");
+  CHECK(child.errors ==
+        "cannot use " + path +
+            "/lock: the file system is read-only; mount it writable, or use another directory\n");
 }
 
 TEST_CASE("a directory of somebody else is refused with the user it is refused to") {
@@ -173,8 +172,9 @@ TEST_CASE("a directory of somebody else is refused with the user it is refused t
     }
     const DataDirectory directory(scratch / "data");
   });
-  CHECK(child.errors == "cannot use " + (scratch / "data/lock") + ": user " + std::to_string(user) +
-                            " may not use it; run as its owner, or change its owner and mode\n");
+  CHECK(child.errors ==
+        "cannot use " + (scratch / "data/lock") + ": user " + std::to_string(user) +
+            " does not have permission; run as its owner, or change its owner and mode\n");
 }
 
 TEST_CASE("an own directory is closed to others, a shared one is refused") {
@@ -192,10 +192,9 @@ TEST_CASE("an own directory is closed to others, a shared one is refused") {
 
   put_bytes(scratch / "open/notes", "not of graftd");
   chmod((scratch / "open").c_str(), 01777);
-  CHECK(refusal_at(scratch / "open") ==
-        "cannot use " + (scratch / "open") +
-            ": it holds other files and others may write into it; give a directory that is not "
-            "used for anything else");
+  CHECK(refusal_at(scratch / "open") == "cannot use " + (scratch / "open") +
+                                            ": it contains unrelated files and is writable by "
+                                            "other users; use a dedicated directory");
   CHECK(mode_of(scratch / "open") == 01777);
 }
 

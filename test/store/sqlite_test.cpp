@@ -35,7 +35,7 @@ TEST_CASE("D12, D13: the settings that keep data safe are in force") {
 TEST_CASE("D13: a setting that does not take effect is an error") {
   const Scratch scratch;
   CHECK_THROWS_WITH_AS(
-      Database(":memory:"), "PRAGMA mmap_size is  and cannot be made 0", SqliteError);
+      Database(":memory:"), "PRAGMA mmap_size is  and cannot be set to 0", SqliteError);
 }
 
 TEST_CASE("a missing file is not made, and a link is not followed") {

@@ -64,7 +64,7 @@ eventually() {
   done
 }
 
-# What node N says of itself: role, leader, commit, applied ...
+# What node N says of itself: role, leader, commit_index, applied_index ...
 field_of() {
   curl -sS -m 2 "http://$(address "$1"):11000/v1/status" 2>/dev/null |
     tr ',{}' '\n' | sed -n "s/^\"$2\":\"\\{0,1\\}\\([^\"]*\\)\"\\{0,1\\}\$/\\1/p" | head -n 1
@@ -119,9 +119,9 @@ write_some() {
 
 levelled() {
   local commit
-  commit=$(field_of 0 commit)
-  [ -n "$commit" ] && [ "$(field_of 0 applied)" = "$commit" ] &&
-    [ "$(field_of 1 applied)" = "$commit" ] && [ "$(field_of 2 applied)" = "$commit" ]
+  commit=$(field_of 0 commit_index)
+  [ -n "$commit" ] && [ "$(field_of 0 applied_index)" = "$commit" ] &&
+    [ "$(field_of 1 applied_index)" = "$commit" ] && [ "$(field_of 2 applied_index)" = "$commit" ]
 }
 # After healing: one leads, all have the same, and what was acknowledged is there, on each node.
 healed() {

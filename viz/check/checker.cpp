@@ -305,7 +305,7 @@ const Finding* deciding(const Report& report) {
 }
 
 void append_witnesses(std::string& out, const std::vector<std::string>& witnesses) {
-  out += ",\"witnesses\":[";
+  out += ",\"evidence\":[";
   append_list(out, few(witnesses), [&](const std::string& id) { append_ascii(out, id); });
   out += ']';
 }
@@ -357,7 +357,7 @@ std::string checks_json(const Checker& checker, std::uint64_t upto) {
 std::string checks_table(const Checker& checker) {
   constexpr std::size_t title_width = 24;
   constexpr std::size_t verdict_width = 10;
-  std::string out = padded("property", title_width) + padded("verdict", verdict_width) +
+  std::string out = padded("invariant", title_width) + padded("verdict", verdict_width) +
                     "checked  violated  unknown\n";
   for (const Property& property : checker.properties()) {
     const Report& report = property.report;

@@ -30,7 +30,7 @@ class LinearizableKeys final : public Rule {
       clock_ = *clock;
     }
     if (*clock != *clock_) {
-      report.unknown("clients of several machines: their clocks may not agree", {id_of(seen)});
+      report.unknown("clients run on several machines, whose clocks may differ", {id_of(seen)});
       return;
     }
     now_us_ = model.now_us();
@@ -136,12 +136,12 @@ class LinearizableKeys final : public Rule {
     const bool late = time_of(seen).us < taken_.us;
     taken_ = std::max(taken_, time_of(seen));
     if (late) {
-      report.unknown("an event of a client came too late", {id_of(seen)});
+      report.unknown("a client event arrived too late", {id_of(seen)});
       suspicions_.clear();
     }
     if (seen.lost > 0 || seen.other_life) {
       // An operation may be among the lost events, and take effect at any later time.
-      report.unknown("events of clients are lost", {id_of(seen)});
+      report.unknown("client events were lost", {id_of(seen)});
       incomplete_ = true;
       suspicions_.clear();
       for (auto& [name, key] : keys_) {
@@ -180,7 +180,7 @@ class LinearizableKeys final : public Rule {
   void call(const Seen& seen, const Invoke& invoke, bool late, Report& report) {
     const std::string op = name_of(seen, invoke.op);
     if (open_.size() >= open_max || !make_room(invoke.key)) {
-      report.unknown("more keys or clients than are followed", {id_of(seen)});
+      report.unknown("too many keys or clients to track", {id_of(seen)});
       return;
     }
     Key& key = keys_[invoke.key];
@@ -188,7 +188,7 @@ class LinearizableKeys final : public Rule {
       return;
     }
     if (key.calls.size() >= operations_max) {
-      report.unknown("more operations on a key at once than are searched", {id_of(seen)});
+      report.unknown("too many concurrent operations on one key", {id_of(seen)});
       start_anew(key, report);
     }
     Call call{.operation = {.called = moment_of(seen, false)}, .id = id_of(seen)};
@@ -285,7 +285,7 @@ class LinearizableKeys final : public Rule {
       possible_count_ += key.possible.insert(call.operation.value).second ? 1U : 0U;
     }
     if (possible_count_ > possible_max) {
-      report.unknown("more writes of unknown outcome than are remembered; one key is given up",
+      report.unknown("too many writes with an unknown outcome; one key is no longer checked",
                      {key.calls.begin()->second.id});
       possible_count_ -= key.possible.size();
       key.possible.clear();
@@ -312,7 +312,7 @@ class LinearizableKeys final : public Rule {
         find_fault(name, key, operations, std::move(ids), report);
         break;
       case Linearizability::undecided:
-        report.unknown("the search for an order of a key's operations was given up",
+        report.unknown("the search for a linearization of a key's operations was abandoned",
                        std::move(ids));
         break;
     }
@@ -324,7 +324,7 @@ class LinearizableKeys final : public Rule {
                   std::vector<std::string> ids,
                   Report& report) {
     if (incomplete_) {
-      report.unknown("what clients did whose events are lost may explain what others saw",
+      report.unknown("lost client events may explain the results that other clients saw",
                      std::move(ids));
       return;
     }
@@ -337,7 +337,8 @@ class LinearizableKeys final : public Rule {
     if (possible.size() > key.possible.size() &&
         check_linearizability(operations, steps_max, key.initial, possible) !=
             Linearizability::no) {
-      report.unknown("somebody read what no recorded client wrote lately", std::move(ids));
+      report.unknown("a client read a value that no recorded client wrote recently",
+                     std::move(ids));
       return;
     }
     if (suspicions_.size() < suspicions_max) {

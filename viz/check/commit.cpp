@@ -124,10 +124,11 @@ class CommitRule final : public Rule {
     if (commit->to.term != seen.term) {
       report.violated(seen.node + " leads term " + std::to_string(seen.term) + " and commits " +
                           entry_text(commit->to.index) + " of term " +
-                          std::to_string(commit->to.term) + " by counting",
+                          std::to_string(commit->to.term) + " by counting replicas",
                       {id_of(seen)});
     } else if (!role.empty() && role != "leader") {
-      report.violated(seen.node + " is no leader and commits by counting", {id_of(seen)});
+      report.violated(seen.node + " commits by counting replicas but is not the leader",
+                      {id_of(seen)});
     } else {
       report.held();
     }
@@ -157,7 +158,7 @@ class CommitQuorum final : public Rule {
     if (have >= needed) {
       report.held();
     } else if (node.full != true || !node.heard.all || !node.durable) {
-      report.unknown("what was acknowledged to " + seen.node + " is not known", {id_of(seen)});
+      report.unknown("the acknowledgments sent to " + seen.node + " are not known", {id_of(seen)});
     } else {
       report.violated(seen.node + " commits " + entry_text(commit->to.index) + ", which only " +
                           std::to_string(have) + " of " + std::to_string(voters.size()) +
@@ -200,7 +201,7 @@ class CommitVerified final : public Rule {
                              const Heard& heard,
                              Report& report) {
     if (!heard.matched || !heard.all) {
-      report.unknown("what " + seen.node + " received is not known", {id_of(seen)});
+      report.unknown("the messages that " + seen.node + " received are not known", {id_of(seen)});
     } else if (answer.match <= *heard.matched) {
       report.held();
     } else {
@@ -218,7 +219,7 @@ class CommitVerified final : public Rule {
     if (commit.to.index <= matched) {
       report.held();
     } else if (node.full != true || !node.heard.all) {
-      report.unknown("what " + seen.node + " received is not known", {id_of(seen)});
+      report.unknown("the messages that " + seen.node + " received are not known", {id_of(seen)});
     } else {
       report.violated(seen.node + " commits up to " + std::to_string(commit.to.index) +
                           ", but matched its leader only up to " + std::to_string(matched),

@@ -198,8 +198,8 @@ class ElectionQuorum final : public Rule {
     if (given >= election.needed) {
       report.held();
     } else {
-      report.violated(election.leader + " leads" + in_term(election.term) + " by a vote that " +
-                          never + " did not give it",
+      report.violated(election.leader + " leads" + in_term(election.term) + " with a vote that " +
+                          never + " did not grant",
                       {election.id});
     }
   }
@@ -216,7 +216,7 @@ class ElectionQuorum final : public Rule {
     if (wait == Wait::goes_on) {
       return false;
     }
-    report.unknown("events of voters are lost, so votes are not seen", {election.id});
+    report.unknown("voters' events were lost, so their votes cannot be verified", {election.id});
     return true;
   }
 

@@ -23,7 +23,8 @@ class LeaderAppendOnly final : public Rule {
     } else if (node.role != "leader") {
       return;
     } else if (cut != nullptr) {
-      report.violated(seen.node + " leads and removes entries from " + std::to_string(cut->from),
+      report.violated(seen.node + " is the leader but truncates its log from index " +
+                          std::to_string(cut->from),
                       {id_of(seen)});
     } else {
       look_at_append(seen, *append, node, report);
@@ -38,8 +39,9 @@ class LeaderAppendOnly final : public Rule {
     if (!node.tip) {
       report.unknown("the end of the log of " + seen.node + " is not known", {id_of(seen)});
     } else if (append.first != node.tip->index + 1) {
-      report.violated(seen.node + " leads, its log ends at " + std::to_string(node.tip->index) +
-                          ", and it appends at " + std::to_string(append.first),
+      report.violated(seen.node + " is the leader and its log ends at " +
+                          std::to_string(node.tip->index) + ", but it appends at " +
+                          std::to_string(append.first),
                       {id_of(seen)});
     } else {
       report.held();
@@ -86,8 +88,8 @@ class LogMatching final : public Rule {
       report.unknown("the end of the log of " + seen.node + " is not known", {id_of(seen)});
     } else if (append.first != tip->index + 1 || append.before != tip->chain) {
       report.violated(seen.node + " appends at " + std::to_string(append.first) +
-                          " behind a log that ends at " + std::to_string(tip->index) +
-                          " with another entry",
+                          " after a log that ends at " + std::to_string(tip->index) +
+                          " with a different entry",
                       {id_of(seen)});
     } else {
       report.held();
@@ -129,9 +131,9 @@ class Snapshots final : public Rule {
       return;
     }
     if (!model.conflicts().empty()) {
-      report.violated(
-          "the snapshot up to " + entry_text(snapshot->tip.index) + " is not what others had there",
-          {model.id_of(model.conflicts().front().other), id_of(seen)});
+      report.violated("the snapshot up to " + entry_text(snapshot->tip.index) +
+                          " differs from the state of other nodes at that index",
+                      {model.id_of(model.conflicts().front().other), id_of(seen)});
     } else {
       report.held();
     }
@@ -147,9 +149,9 @@ class Monotonic final : public Rule {
     const NodeModel& node = model.teller(seen);
     const std::uint64_t term = term_before(seen, node);
     if (seen.term != 0 && seen.term < term) {
-      fail(seen, "falls from term " + text(term) + " to " + text(seen.term), report);
+      fail(seen, "goes back from term " + text(term) + " to " + text(seen.term), report);
     } else if (node.seq != 0 && !(node.stamp < seen.stamp)) {
-      report.unknown("the clock of " + seen.node + " goes back", {id_of(seen)});
+      report.unknown("the clock of " + seen.node + " went backward", {id_of(seen)});
     } else if (const auto* commit = std::get_if<Commit>(&seen.body)) {
       look_at_commit(seen, *commit, node.commit, report);
     } else if (const auto* apply = std::get_if<Apply>(&seen.body)) {
@@ -157,7 +159,7 @@ class Monotonic final : public Rule {
     } else if (const auto* cut = std::get_if<Truncate>(&seen.body)) {
       if (node.commit && cut->from <= *node.commit) {
         fail(seen,
-             "removes entries from " + text(cut->from) + ", and had committed up to " +
+             "removes entries from " + text(cut->from) + ", but had committed up to " +
                  text(*node.commit),
              report);
       } else {
@@ -188,7 +190,7 @@ class Monotonic final : public Rule {
     if (commit.to.index <= commit.from || (before && commit.from != *before)) {
       fail(seen,
            "commits from " + text(commit.from) + " to " + text(commit.to.index) +
-               (before ? ", and had committed up to " + text(*before) : ""),
+               (before ? ", but had committed up to " + text(*before) : ""),
            report);
     } else {
       report.held();
@@ -203,7 +205,8 @@ class Monotonic final : public Rule {
       fail(seen, "applies entry " + text(apply.first) + " after " + text(*node.applied), report);
     } else if (node.commit && apply.last > *node.commit) {
       fail(seen,
-           "applies entry " + text(apply.last) + ", and has committed up to " + text(*node.commit),
+           "applies entry " + text(apply.last) + ", but has committed only up to " +
+               text(*node.commit),
            report);
     } else {
       report.held();

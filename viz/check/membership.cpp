@@ -35,7 +35,7 @@ class MembershipSafety final : public Rule {
       report.held();
     } else {
       report.violated(seen.node + " removes entries from " + std::to_string(cut_off.from) +
-                          ", with a change of the membership among them that stays in force",
+                          ", including a membership change that stays in effect",
                       {cut_off.id, id_of(seen)});
     }
   }
@@ -80,7 +80,7 @@ class MembershipSafety final : public Rule {
     } else if (!old.empty() && differences(old, change.voters) > 1) {
       report.violated(seen.node + " changes more than one voter" + where, {id_of(seen)});
     } else if (!node.commit || node.configurations.empty()) {
-      report.unknown("what " + seen.node + " had committed is not known", {id_of(seen)});
+      report.unknown("the commit index of " + seen.node + " is not known", {id_of(seen)});
     } else if (node.configurations.back().index > *node.commit) {
       report.violated(seen.node + " changes the membership" + where +
                           " while the change at entry " +
@@ -88,7 +88,7 @@ class MembershipSafety final : public Rule {
                       {id_of(seen)});
     } else if (node.committed_in != seen.term) {
       report.violated(seen.node + " changes the membership" + where +
-                          " before it has committed in its own term",
+                          " before it has committed an entry in its own term",
                       {id_of(seen)});
     } else {
       report.held();

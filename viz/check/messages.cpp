@@ -120,7 +120,7 @@ class Causality final : public Rule {
                        {it.id});
       } else {
         report.violated(
-            it.receiver + " receives a message of " + it.sender + " earlier than it was sent",
+            it.receiver + " receives a message from " + it.sender + " earlier than it was sent",
             {it.id});
       }
       return true;
@@ -141,7 +141,7 @@ class Causality final : public Rule {
     if (wait != Wait::too_long) {
       return false;
     }
-    report.unknown("what " + it.sender + " sent is not told", {it.id});
+    report.unknown("the messages that " + it.sender + " sent were not recorded", {it.id});
     return true;
   }
 

@@ -62,14 +62,14 @@ class PersistBeforeReply final : public Rule {
     }
     const NodeModel* node = &model.teller(seen);
     if (votes ? !node->hard : !node->durable) {
-      report.unknown("what is on the disk of " + seen.node + " is not known", {id_of(seen)});
+      report.unknown("the durable state of " + seen.node + " is not known", {id_of(seen)});
     } else if (votes && (node->hard->term != seen.term || node->hard->voted_for != message.peer)) {
       report.violated(seen.node + " gives " + message.peer + " a vote in " + term_text(seen.term) +
                           " that is not on its disk",
                       {id_of(seen)});
     } else if (acknowledges && message.match > node->durable->index) {
       report.violated(seen.node + " acknowledges entry " + std::to_string(message.match) +
-                          ", and its disk ends at " + std::to_string(node->durable->index),
+                          ", but its durable log ends at " + std::to_string(node->durable->index),
                       {id_of(seen)});
     } else {
       report.held();
@@ -148,7 +148,7 @@ class PersistBeforeReply final : public Rule {
     const std::uint64_t found_in =
         model.directory_of(node, restart.incarnation, promise.incarnation);
     if (directory == 0 || found_in == 0) {
-      report.unknown("whether " + node + " started with its old directory is not known",
+      report.unknown("whether " + node + " started with its old data directory is not known",
                      {promise.id, restart.id});
       return;
     }
@@ -158,7 +158,7 @@ class PersistBeforeReply final : public Rule {
     }
     std::string lost;
     if (found.term < promise.term) {
-      lost = "that it was in " + term_text(promise.term);
+      lost = "its " + term_text(promise.term);
     } else if (!promise.candidate.empty() && found.voted_for != promise.candidate) {
       lost = "its vote for " + promise.candidate + " in " + term_text(promise.term);
     } else if (found.tip.index < promise.match) {
@@ -167,7 +167,7 @@ class PersistBeforeReply final : public Rule {
     if (lost.empty()) {
       report.held();
     } else {
-      report.violated(node + " starts again and has forgotten " + lost, {promise.id, restart.id});
+      report.violated(node + " restarts and has lost " + lost, {promise.id, restart.id});
     }
   }
 
@@ -185,7 +185,7 @@ class Durability final : public Rule {
     }
     const std::string& last = before->last_id;
     if (start->directory == 0 || before->directory == 0) {
-      report.unknown("whether " + seen.node + " started with its old directory is not known",
+      report.unknown("whether " + seen.node + " started with its old data directory is not known",
                      {last, id_of(seen)});
       return;
     }
@@ -193,9 +193,9 @@ class Durability final : public Rule {
       return;
     }
     if (const std::string lost = lost_state(*before, *start, model); !lost.empty()) {
-      report.violated(seen.node + " starts again and lacks " + lost, {last, id_of(seen)});
+      report.violated(seen.node + " restarts without " + lost, {last, id_of(seen)});
     } else if (!before->hard || !before->durable) {
-      report.unknown("what was on the disk of " + seen.node + " is not known", {id_of(seen)});
+      report.unknown("the previous durable state of " + seen.node + " is not known", {id_of(seen)});
     } else {
       report.held();
     }
@@ -246,7 +246,7 @@ class Durability final : public Rule {
         report.held();
         return true;
       case Answer::no:
-        report.violated(kept.node + " starts again without the committed entry " +
+        report.violated(kept.node + " restarts without the committed entry " +
                             std::to_string(kept.committed.index),
                         kept.ids);
         return true;

@@ -129,7 +129,7 @@ class Comparer {
         continue;
       }
       if (found->second.chain != entry.chain) {
-        const std::string what = "another entry " + std::to_string(index);
+        const std::string what = "different entry " + std::to_string(index);
         const Step mine{what, entry.id, entry.us};
         const Step theirs{what, found->second.id, found->second.us};
         return add_difference("applied entries", std::to_string(same), &mine, &theirs);
@@ -199,21 +199,21 @@ class Comparer {
   void compare_figures() {
     figure("nodes", &Outline::nodes);
     figure("events", &Outline::events);
-    add_figure("from first event to last", seconds_of(one_.us), seconds_of(other_.us));
+    add_figure("duration", seconds_of(one_.us), seconds_of(other_.us));
     add_figure("leaders elected",
                std::to_string(one_.leaders.size()),
                std::to_string(other_.leaders.size()));
     figure("highest term", &Outline::term_max);
-    figure("committed up to", &Outline::committed);
-    figure("answers ok", &Outline::answers_ok);
-    figure("answers of another kind", &Outline::answers_other);
-    add_figure("half answered within", within(one_, 0.5), within(other_, 0.5));
-    add_figure("99 of 100 answered within", within(one_, 0.99), within(other_, 0.99));
+    figure("commit index", &Outline::committed);
+    figure("ok responses", &Outline::answers_ok);
+    figure("other responses", &Outline::answers_other);
+    add_figure("p50 latency", within(one_, 0.5), within(other_, 0.5));
+    add_figure("p99 latency", within(one_, 0.99), within(other_, 0.99));
     figure("messages sent", &Outline::sent);
     figure("messages lost", &Outline::lost);
     add_figure("faults", std::to_string(one_.faults.size()), std::to_string(other_.faults.size()));
-    figure("logs cut off", &Outline::truncations);
-    figure("states installed", &Outline::installs);
+    figure("log truncations", &Outline::truncations);
+    figure("snapshots installed", &Outline::installs);
     add_figure("checks",
                std::string(check::name_of(one_.verdict)),
                std::string(check::name_of(other_.verdict)));

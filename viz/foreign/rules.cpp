@@ -70,7 +70,7 @@ void Rules::look(const Fact& fact) {
     vote(fact, speaker, names_->member_of(fact.other));
     count(Rule::complete_vote, fact.a == 0, fact, [&] {
       return names_->name_of(speaker) + " voted for " + names_->name_of(fact.other) +
-             ", which lacked entries that it had itself";
+             ", whose log was behind its own";
     });
   } else if (fact.what == What::role && role == story::Role::leader) {
     lead(fact, speaker);
@@ -97,7 +97,8 @@ void Rules::lead(const Fact& fact, Key leader) {
   const Key known = leaders_.try_emplace(term, leader).first->second;
   keep_newest(leaders_);
   count(Rule::election_safety, known == leader, fact, [&] {
-    return names_->name_of(known) + " and " + names_->name_of(leader) + " both led" + in_term(term);
+    return names_->name_of(known) + " and " + names_->name_of(leader) + " were both leader" +
+           in_term(term);
   });
   // Where the log has the whole election, it has all votes that counted.
   if (member.stands_in == term && member.voters > 0 && !member.votes.empty()) {
@@ -106,8 +107,8 @@ void Rules::lead(const Fact& fact, Key leader) {
     const auto end = std::unique(member.votes.begin(), member.votes.end());
     const auto votes = static_cast<std::size_t>(end - member.votes.begin());
     count(Rule::election_quorum, votes > member.voters / 2, fact, [&] {
-      return names_->name_of(leader) + " led" + in_term(term) + " with " + std::to_string(votes) +
-             " of " + std::to_string(member.voters) + " votes";
+      return names_->name_of(leader) + " became leader" + in_term(term) + " with " +
+             std::to_string(votes) + " of " + std::to_string(member.voters) + " votes";
     });
   }
 }

@@ -18,9 +18,9 @@ namespace {
 static_assert(std::is_trivially_copyable_v<FactHead>);
 
 [[noreturn]] void fail(const std::string& what) {
-  throw std::runtime_error("what was read does not fit into memory, and " + what + ": " +
+  throw std::runtime_error("the parsed logs do not fit in memory, and " + what + ": " +
                            std::system_category().message(errno) +
-                           "; free some space, or set TMPDIR to where there is some");
+                           "; free disk space, or set TMPDIR to a directory with enough space");
 }
 
 int open_nameless_file() {
@@ -28,7 +28,7 @@ int open_nameless_file() {
   std::string path = (std::filesystem::temp_directory_path(ignored) / "graftd-XXXXXX").string();
   const int file = ::mkstemp(path.data());
   if (file < 0) {
-    fail("there can be no file " + path);
+    fail("the temporary file " + path + " cannot be created");
   }
   ::unlink(path.c_str());
   return file;
@@ -124,7 +124,7 @@ void FactStore::spill() {
       }
       if (::pwrite(file_, block.bytes.data(), block.size, file_bytes_) !=
           static_cast<ssize_t>(block.size)) {
-        fail("it cannot be written to a file either");
+        fail("the temporary file cannot be written");
       }
       block.at = file_bytes_;
       file_bytes_ += static_cast<std::int64_t>(block.size);
@@ -140,7 +140,7 @@ std::string FactStore::read(const Block& block) const {
   }
   std::string bytes(block.size, '\0');
   if (::pread(file_, bytes.data(), block.size, block.at) != static_cast<ssize_t>(block.size)) {
-    fail("its file cannot be read");
+    fail("the temporary file cannot be read");
   }
   return bytes;
 }

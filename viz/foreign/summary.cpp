@@ -41,11 +41,12 @@ std::string offset_text(std::int64_t us) {
   return text.data();
 }
 
-constexpr std::array<std::string_view, rules> rule_texts = {"one leader a term",
-                                                            "one vote a term",
-                                                            "a majority behind each leader",
-                                                            "terms that never fall",
-                                                            "no vote for a log that is behind"};
+constexpr std::array<std::string_view, rules> rule_texts = {
+    "one leader per term",
+    "one vote per term",
+    "each leader elected by a quorum",
+    "terms never decrease",
+    "no vote for a candidate with an outdated log"};
 
 }  // namespace
 
@@ -55,10 +56,10 @@ story::Story story_of(Logs& logs) {
   logs.each_sign([&](const story::Sign& sign) { teller.take(sign); });
   if (logs.figures().last_us == 0) {
     const std::vector<std::string>& files = logs.files();
-    throw std::runtime_error("no line in " + (files.empty() ? "no file" : files.front()) +
-                             (files.size() > 1 ? " and the other files" : "") +
-                             " is of a log that is known here: of etcd, Consul, Nomad or Vault, or "
-                             "events of graftd");
+    throw std::runtime_error(
+        "no recognized log lines in " + (files.empty() ? "no file" : files.front()) +
+        (files.size() > 1 ? " or the other files" : "") +
+        "; expected logs of etcd, Consul, Nomad, Vault or graftd, or graftd events");
   }
   return teller.ended();
 }
@@ -79,38 +80,39 @@ std::string summary_of(const Logs& logs) {
   const Figures& figures = logs.figures();
   std::string text = source_of(figures) + ", " + counted(figures.lines, "line", "lines");
   if (const std::vector<std::string> speakers = logs.speakers(); !speakers.empty()) {
-    text += ", of " + joined(speakers);
+    text += ", written by " + joined(speakers);
   }
   if (figures.last_us != 0) {
     text += ", from " + time_text(figures.first_us) + " to " + time_text(figures.last_us);
   }
   text += ".\n";
   if (figures.not_understood > 0) {
-    text += counted(figures.not_understood, "line was", "lines were") +
-            " not understood, the first one is " + figures.first_not_understood + ".\n";
+    text += counted(figures.not_understood, "line", "lines") +
+            " could not be parsed; the first is " + figures.first_not_understood + ".\n";
   }
   for (const std::string& file : figures.broken) {
-    text += file + " is packed and ends in the middle, or is damaged: what came before was read.\n";
+    text += file + " is a truncated or corrupt gzip file; it was read up to that point.\n";
   }
   if (const std::vector<std::string> others = logs.left_out(); !others.empty()) {
-    text += "These logs are of several clusters. Told is " + logs.cluster() +
-            "; left out: " + joined(others) + ". Give the logs of each cluster by themselves.\n";
+    text += "These logs come from several clusters. Showing " + logs.cluster() +
+            "; skipped: " + joined(others) + ". Analyze each cluster's logs separately.\n";
   }
   if (figures.zoneless) {
-    text += "Some times have no zone; they were taken for UTC.\n";
+    text += "Some timestamps have no time zone; UTC was assumed.\n";
   }
   for (const auto& [member, shift_us] : logs.shifted()) {
     text += "The clock of " + member + " is " + offset_text(shift_us) +
             (shift_us < 0 ? " ahead" : " behind") +
-            (logs.moves_times() ? "; its times were moved.\n" : "; no times were moved.\n");
+            (logs.moves_times() ? "; its timestamps were corrected.\n"
+                                : "; no timestamps were corrected.\n");
   }
   if (const std::vector<std::string> open = logs.uncompared(); !open.empty()) {
     text += "The " + std::string(open.size() == 1 ? "clock" : "clocks") + " of " + joined(open) +
-            " could not be compared with the others: if one is off, so are its times here.\n";
+            " could not be compared with the others, so clock skew may affect the times shown.\n";
   }
   if (const std::vector<std::string> missing = logs.missing(); !missing.empty()) {
-    text += "The " + std::string(missing.size() == 1 ? "log" : "logs") + " of " + joined(missing) +
-            " would help: what happened there is only known from the others.\n";
+    text += "Missing " + std::string(missing.size() == 1 ? "log" : "logs") + " of " +
+            joined(missing) + ": what happened there is inferred from the other logs.\n";
   }
   return text;
 }
@@ -126,9 +128,10 @@ std::string checks_of(const Logs& logs) {
   if (kept.empty() && broken.empty()) {
     return "";
   }
-  return (broken.empty() ? "" : "Checked, and broken as said: " + joined(broken) + ". ") +
-         (kept.empty() ? "" : "Checked, and not broken: " + joined(kept) + ". ") +
-         "Not checked, since such logs do not tell it: entries and data.\n";
+  return (broken.empty() ? ""
+                         : "Invariants violated (see the incidents): " + joined(broken) + ". ") +
+         (kept.empty() ? "" : "Invariants that hold: " + joined(kept) + ". ") +
+         "Not checked: Raft log entries and stored data, which these logs do not contain.\n";
 }
 
 std::string checks_json(const Logs& logs) {
@@ -147,7 +150,7 @@ std::string checks_json(const Logs& logs) {
                  : looked                ? "holds"
                                          : "unknown");
     append_field(out, "count", logs.looked().at(i));
-    append_field(out, "missing", looked ? "" : "these logs do not tell it");
+    append_field(out, "missing", looked ? "" : "these logs lack the required information");
     out += '}';
   }
   return out + "]";

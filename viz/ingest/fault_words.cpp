@@ -38,14 +38,13 @@ Link link_of(const json::object& params, const std::string& node) {
 }
 
 std::string cut_off(const Link& link) {
-  const std::string peer = link.peer.empty() ? "every peer" : link.peer;
   if (link.direction == "in") {
-    return peer + " unheard by " + link.node;
+    return (link.peer.empty() ? "no peer can reach " : link.peer + " cannot reach ") + link.node;
   }
   if (link.direction == "out") {
-    return link.node + " unheard by " + peer;
+    return link.node + " cannot reach " + (link.peer.empty() ? "any peer" : link.peer);
   }
-  return link.node + " cut off" + (link.peer.empty() ? "" : " from " + link.peer);
+  return link.node + " partitioned" + (link.peer.empty() ? "" : " from " + link.peer);
 }
 
 std::string messages(const Link& link, const std::string& rpc) {
@@ -100,8 +99,8 @@ std::string amounts(const json::object& params) {
     }
   };
   add_share("drop", "lost");
-  add_share("duplicate", "doubled");
-  add_share("reorder", "out of order");
+  add_share("duplicate", "duplicated");
+  add_share("reorder", "reordered");
   return text;
 }
 

@@ -46,14 +46,14 @@ std::unique_ptr<OpenBody> Ingest::open_packed(std::string_view body, std::string
   }
   auto nothing = std::make_unique<OpenBody>("", node);
   if (std::get<BadGzip>(read) == BadGzip::too_large) {
-    nothing->intake.too_large = "the " + std::to_string(body.size()) +
-                                " bytes of gzip hold more than " + std::to_string(bytes_max) +
-                                " bytes, and no more are taken from them; nothing was read, send "
-                                "less at once";
+    nothing->intake.too_large =
+        "the " + std::to_string(body.size()) + " bytes of gzip expand to more than " +
+        std::to_string(bytes_max) +
+        " bytes, which is the limit; nothing was ingested, so send smaller batches";
   } else {
     nothing->intake.malformed = 1;
   }
-  remember_malformed("a gzip body that is broken or too large");
+  remember_malformed("a gzip body that is corrupt or too large");
   return nothing;
 }
 
@@ -61,9 +61,9 @@ bool Ingest::read_on(OpenBody& body, std::size_t lines, std::int64_t now_us) {
   const std::size_t enough = body.lines + std::min(lines, body_lines_max);
   while (const std::optional<std::string_view> element = body.rest.next()) {
     if (body.lines >= body_lines_max) {
-      body.intake.too_large = "vizor reads " + std::to_string(body_lines_max) +
-                              " documents and lines of one body, and this one holds more; the "
-                              "rest was dropped, send fewer at once";
+      body.intake.too_large =
+          "vizor reads at most " + std::to_string(body_lines_max) +
+          " documents and lines per request; the rest was dropped, so send smaller batches";
       return false;
     }
     take_next(*element, body, now_us);

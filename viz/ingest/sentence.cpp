@@ -113,9 +113,9 @@ std::string role(const Details& d, const StoredEvent& event) {
     return text;
   }
   if (to == "candidate") {
-    text = "asks for votes in " + term(event);
+    text = "requests votes in " + term(event);
   } else if (to == "pre-candidate") {
-    text = "asks whether it would be elected after " + term(event);
+    text = "starts a pre-vote after " + term(event);
   } else {
     text = "becomes " + to + " in " + term(event);
   }
@@ -125,10 +125,10 @@ std::string role(const Details& d, const StoredEvent& event) {
 std::string vote(const Details& d, const StoredEvent&) {
   const bool pre = flag_of(d, "pre");
   if (flag_of(d, "granted")) {
-    return (pre ? "would vote for " : "votes for ") + word(d, "for") + " in term " +
+    return (pre ? "grants a pre-vote to " : "votes for ") + word(d, "for") + " in term " +
            word(d, "term");
   }
-  return (pre ? "would not vote for " : "refuses its vote to ") + word(d, "for") + " in term " +
+  return (pre ? "denies a pre-vote to " : "denies its vote to ") + word(d, "for") + " in term " +
          word(d, "term") + if_any(": ", d, "why");
 }
 
@@ -142,14 +142,14 @@ std::string content(const Details& d) {
            word(d, "prev_index");
   }
   if (kind == "AppendEntriesReply") {
-    return flag_of(d, "ok") ? "has all up to " + word(d, "match")
-                            : "refuses entries" + if_any(", try from ", d, "hint");
+    return flag_of(d, "ok") ? "matches up to " + word(d, "match")
+                            : "rejects entries" + if_any(", retry from ", d, "hint");
   }
   if (kind == "RequestVote" || kind == "PreVote") {
     return kind + ", its log ends at " + word(d, "last");
   }
   if (kind == "RequestVoteReply" || kind == "PreVoteReply") {
-    return kind + (flag_of(d, "granted") ? ", granted" : ", refused");
+    return kind + (flag_of(d, "granted") ? ", granted" : ", denied");
   }
   return kind;
 }
@@ -166,7 +166,7 @@ std::string drop(const Details& d, const StoredEvent& event) {
   const std::string other = text_of(d, "to") == event.node || !has(d, "to")
                                 ? "from " + word(d, "from")
                                 : "to " + word(d, "to");
-  return "loses a message " + other + if_any(": ", d, "why");
+  return "drops a message " + other + if_any(": ", d, "why");
 }
 
 std::string range(const Details& d, std::string_view from, std::string_view to) {
@@ -183,7 +183,7 @@ std::string commit(const Details& d, const StoredEvent&) {
   const std::uint64_t from = number_of(d, "from").value_or(0) + 1;
   const std::uint64_t to = number_of(d, "to").value_or(from);
   return "commits " + (from < to ? std::to_string(from) + " to " : std::string()) +
-         std::to_string(to) + (text_of(d, "by") == "quorum" ? ": a quorum has it" : "");
+         std::to_string(to) + (text_of(d, "by") == "quorum" ? ": stored on a quorum" : "");
 }
 
 std::string configuration(const Details& d, const StoredEvent&) {
@@ -193,21 +193,21 @@ std::string configuration(const Details& d, const StoredEvent&) {
 }
 
 std::string decide(const Details& d, const StoredEvent&) {
-  return std::string("decides transaction ") + word(d, "index") + ": its condition " +
-         (flag_of(d, "held") ? "holds" : "does not hold") + ", " +
-         plural(number_of(d, "changed").value_or(0), "key changes", "keys change") +
+  return std::string("applies transaction ") + word(d, "index") + ": comparisons " +
+         (flag_of(d, "succeeded") ? "succeeded" : "failed") + ", " +
+         plural(number_of(d, "changed").value_or(0), "key changed", "keys changed") +
          " at revision " + word(d, "rev");
 }
 
 std::string ask(const Details& d, const StoredEvent&) {
-  return "is asked to " + word(d, "kind") + if_any(" ", d, "key") + if_any(" = ", d, "val");
+  return "receives request: " + word(d, "kind") + if_any(" ", d, "key") + if_any(" = ", d, "val");
 }
 
 std::string answer(const Details& d, const StoredEvent&) {
-  return "answers " + word(d, "status") + if_any(" for ", d, "op") + after(" in ", d, "us");
+  return "responds " + word(d, "status") + if_any(" for ", d, "op") + after(" in ", d, "us");
 }
 
-std::string generic(const Details&, const StoredEvent& event) { return "tells " + event.type; }
+std::string generic(const Details&, const StoredEvent& event) { return "emits " + event.type; }
 
 struct Phrase {
   std::string_view type;
@@ -233,7 +233,7 @@ constexpr std::array phrases = {
            }},
     Phrase{"op.return",
            [](const Details& d, const StoredEvent&) {
-             return "hears " + word(d, "status") + if_any(" = ", d, "val");
+             return "receives " + word(d, "status") + if_any(" = ", d, "val");
            }},
     Phrase{"timer.fire",
            [](const Details& d, const StoredEvent&) {
@@ -251,17 +251,17 @@ constexpr std::array phrases = {
            }},
     Phrase{"hs.persist",
            [](const Details& d, const StoredEvent&) {
-             return "has stored term " + word(d, "term") +
+             return "persists term " + word(d, "term") +
                     if_any(" and its vote for ", d, "voted_for");
            }},
     Phrase{"quorum.check",
            [](const Details& d, const StoredEvent&) {
-             return (flag_of(d, "ok") ? "still hears a quorum: " : "hears no quorum any more: ") +
-                    list(d, "heard");
+             return (flag_of(d, "ok") ? "still has a quorum: " : "has lost its quorum: ") +
+                    list(d, "acks");
            }},
     Phrase{"transfer",
            [](const Details& d, const StoredEvent&) {
-             return "hands leadership to " + word(d, "to") + ": " + word(d, "phase");
+             return "transfers leadership to " + word(d, "to") + ": " + word(d, "phase");
            }},
     Phrase{"msg.send",
            [](const Details& d, const StoredEvent&) {
@@ -274,44 +274,44 @@ constexpr std::array phrases = {
            }},
     Phrase{"log.truncate",
            [](const Details& d, const StoredEvent&) {
-             return "removes its entries " + range(d, "from", "old_last");
+             return "truncates entries " + range(d, "from", "old_last");
            }},
     Phrase{"log.persist",
            [](const Details& d, const StoredEvent&) {
-             return "has stored its log up to " + word(d, "last");
+             return "persists its log up to " + word(d, "last");
            }},
     Phrase{"progress",
            [](const Details& d, const StoredEvent&) {
-             return "knows that " + word(d, "peer") + " has all up to " + word(d, "match");
+             return "has replicated to " + word(d, "peer") + " up to " + word(d, "match");
            }},
     Phrase{"commit", commit},
     Phrase{"apply",
            [](const Details& d, const StoredEvent&) {
              return "applies " + range(d, "first", "last");
            }},
-    Phrase{"decide", decide},
+    Phrase{"txn.apply", decide},
     Phrase{"snap.begin",
            [](const Details& d, const StoredEvent&) {
              return "begins a snapshot up to " + word(d, "index");
            }},
     Phrase{"snap.end",
            [](const Details& d, const StoredEvent&) {
-             return "has a snapshot up to " + word(d, "index") + after(", after ", d, "us");
+             return "completes a snapshot up to " + word(d, "index") + after(", after ", d, "us");
            }},
     Phrase{"snap.install",
            [](const Details& d, const StoredEvent&) {
-             return "takes the state up to " + word(d, "index") + if_any(" from ", d, "from");
+             return "installs a snapshot up to " + word(d, "index") + if_any(" from ", d, "from");
            }},
     Phrase{"log.compact",
            [](const Details& d, const StoredEvent&) {
-             return "forgets its log up to " + word(d, "to") + ", which a snapshot has";
+             return "compacts its log up to " + word(d, "to") + ", covered by a snapshot";
            }},
     Phrase{"read.index",
            [](const Details& d, const StoredEvent&) {
-             return size_of(d, "heard") > 0
-                        ? "may read at " + word(d, "index") + ": " + list(d, "heard") +
+             return size_of(d, "acks") > 0
+                        ? "may read at " + word(d, "index") + ": " + list(d, "acks") +
                               " confirmed it"
-                        : "asks whether it may still read at " + word(d, "index");
+                        : "confirms its leadership for a read at " + word(d, "index");
            }},
     Phrase{"fault.begin",
            [](const Details& d, const StoredEvent& e) {

@@ -24,13 +24,13 @@ const ROW_PLAYED_MS = 1800;
 const ADDRESS_AFTER_MS = 200;
 const KNOWN_KEY = "graftd-story";
 const KNOWN_MAX = 200_000;
-const NOTHING = { at: 0, level: "", head: [["Nothing has happened here yet."]], likely: false,
-  facts: ["This page tells what happens in a Raft cluster: who leads, since when, and why it " +
-    "changed. Three ways to begin:"], members: [], states: [], votes: [], member: "" };
+const NOTHING = { at: 0, level: "", title: [["Nothing has happened here yet."]], likely: false,
+  facts: ["vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
+    "why. Three ways to start:"], members: [], states: [], votes: [], member: "" };
 
 /** What stands in the headline's place, where there is none. @type {Record<string, string>} */
-const WAITING = { refused: "This page cannot read this vizor",
-  file: "These logs do not tell of a cluster" };
+const WAITING = { refused: "Incompatible vizor version",
+  file: "No cluster found in these logs" };
 
 /**
  * @template {HTMLElement} T
@@ -51,9 +51,9 @@ startTheme();
 const inside = document.getElementById("record");
 const top = new Top();
 const now = make("vizor-now", NowView);
-const reign = make("vizor-reign", ReignView, "who led");
+const reign = make("vizor-reign", ReignView, "leader history");
 const journey = make("vizor-journey", JourneyView, "what happened");
-const closer = make("vizor-closer", CloserView, "look closer");
+const closer = make("vizor-closer", CloserView, "details");
 const first = make("vizor-first", FirstView);
 const columns = el("div", { class: "columns wrap" }, journey, closer);
 const chooser = el("input", { type: "file", hidden: true, "aria-label": "logs to open" });
@@ -69,7 +69,7 @@ let [announced, announcedAt, wanted, taught] = ["", 0, false, false];
 
 /** Tells a screen reader how it is now, when that has changed. */
 function announce() {
-  const text = (story.moment?.head ?? []).map(plain).join(" ");
+  const text = (story.moment?.title ?? []).map(plain).join(" ");
   if (text === announced || Date.now() - announcedAt < ANNOUNCE_EVERY_MS) return;
   [announced, announcedAt] = [text, Date.now()];
   setText(byId("announcer"), text);
@@ -96,7 +96,7 @@ function draw() {
     closer.draw(story);
   }
   announce();
-  const head = moment ? `${moment.head.map(plain).join(" ")} · ` : "";
+  const head = moment ? `${moment.title.map(plain).join(" ")} · ` : "";
   if (document.title !== `${head}graftd vizor`) document.title = `${head}graftd vizor`;
 }
 
@@ -154,7 +154,7 @@ function play() {
   const { playing, open } = story;
   stop();
   if (playing || !open) return story.onChange();
-  if (story.row >= open.rows.length - 1) story.choose(open.id);
+  if (story.row >= open.steps.length - 1) story.choose(open.id);
   goOn();
 }
 
@@ -304,8 +304,8 @@ function recall() {
 }
 
 function keep() {
-  const { members, now: last, reign: all, incidents, quiet, source, told } = story;
-  const text = JSON.stringify({ members, now: last, reign: all, incidents, quiet });
+  const { members, now: last, leaders: all, incidents, healthy_periods, source, told } = story;
+  const text = JSON.stringify({ members, now: last, leaders: all, incidents, healthy_periods });
   if (source !== "" || !told || text.length > KNOWN_MAX) return;
   try {
     localStorage.setItem(KNOWN_KEY, text);

@@ -63,7 +63,7 @@ std::string details_of(const CheckFinding& finding) {
   append_field(d, finding.finding.violated ? "message" : "missing", finding.finding.message);
   std::vector<std::string> witnesses = finding.finding.witnesses;
   witnesses.resize(std::min(witnesses.size(), witnesses_max));
-  d += ",\"witnesses\":[";
+  d += ",\"evidence\":[";
   append_list(d, witnesses, [&](const std::string& id) { append_ascii(d, id); });
   return d + "]}";
 }
@@ -88,7 +88,7 @@ bool say(const StoredEvent& line, const NodeState& node, StoredEvent& event) {
       return line.term > node.term || (line.term == node.term && node.leader != line.node);
     case Hearsay::Kind::does_not_listen:
       event.type = "node.stop";
-      event.text = " does not listen at its address";
+      event.text = " is not listening on its address";
       change.stopped = true;
       return !node.stopped;
   }
@@ -206,7 +206,7 @@ std::optional<StoredEvent> event_of_hearsay(const StoredEvent& line, const View&
   event.module = line.module;
   event.of_member = true;
   event.inferred = true;
-  event.text = event.node + event.text + ", says " + line.node;
+  event.text = event.node + event.text + ", according to " + line.node;
   if (line.hearsay->kind == Hearsay::Kind::does_not_listen) {
     event.sign =
         sign_at(event,
@@ -214,7 +214,7 @@ std::optional<StoredEvent> event_of_hearsay(const StoredEvent& line, const View&
                 story::Connection{
                     .peer = event.node, .up = false, .loss = story::Connection::Loss::refused});
   }
-  event.json = envelope_json(event) + ",\"d\":{" + meaning_json(event, {}) + "\"says\":";
+  event.json = envelope_json(event) + ",\"d\":{" + meaning_json(event, {}) + "\"reported_by\":";
   append_ascii(event.json, line.node);
   event.json += "}}";
   return event;

@@ -82,7 +82,7 @@ EventFiles::EventFiles(EventFilesOptions options) : options_(std::move(options))
     fs::permissions(options_.directory, fs::perms::owner_all, error);
   }
   if (error) {
-    throw std::runtime_error("-store: cannot make the directory " + options_.directory + ": " +
+    throw std::runtime_error("-store: cannot create the directory " + options_.directory + ": " +
                              error.message());
   }
   lock_directory();
@@ -100,13 +100,13 @@ void EventFiles::lock_directory() {
   const std::string path = options_.directory + "/lock";
   lock_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (lock_ < 0) {
-    throw std::runtime_error("-store: cannot write in the directory " + options_.directory + ": " +
+    throw std::runtime_error("-store: cannot write to the directory " + options_.directory + ": " +
                              message_of(errno));
   }
   if (::flock(lock_, LOCK_EX | LOCK_NB) != 0) {
     ::close(lock_);
-    throw std::runtime_error("-store: another vizor keeps its record in " + options_.directory +
-                             "; stop it, or give another directory");
+    throw std::runtime_error("-store: another vizor is using " + options_.directory +
+                             "; stop it, or choose another directory");
   }
 }
 
@@ -187,8 +187,8 @@ void EventFiles::flush(std::int64_t now_us) {
       bytes_ += written;
       if (failing_) {
         failing_ = false;
-        options_.say("the record is kept in " + options_.directory + " again; " +
-                     std::to_string(lost_) + " lines are missing in it");
+        options_.say("events are being stored in " + options_.directory + " again; " +
+                     std::to_string(lost_) + " lines were not stored");
       }
     } else {
       const int error = errno;
@@ -232,8 +232,8 @@ void EventFiles::fail(const std::string& what) {
   lost_ += buffered_lines_;
   if (!failing_) {
     failing_ = true;
-    options_.say("cannot keep the record in " + options_.directory + ": " + what +
-                 "; it goes on in memory, and what comes is written as soon as it can be");
+    options_.say("cannot store events in " + options_.directory + ": " + what +
+                 "; continuing in memory, and storing new events as soon as possible");
   }
 }
 

@@ -98,7 +98,7 @@ class Telling {
         kinds += (kinds.empty() ? "" : ", ") + (fault.kind.empty() ? "a fault" : fault.kind);
       }
     }
-    return kinds.empty() ? kinds : std::string(separator) + kinds + " in force";
+    return kinds.empty() ? kinds : std::string(separator) + kinds + " active";
   }
 
   const View& view_;

@@ -23,8 +23,8 @@ constexpr std::string_view content_security_policy =
 constexpr std::size_t file_bytes_max = 16 << 20;
 
 constexpr std::string_view waiting_page =
-    "<!doctype html><title>graftd vizor</title><p>This graftd was built without the page. "
-    "The record is at <a href=\"/api/status\">/api/status</a>.";
+    "<!doctype html><title>graftd vizor</title><p>This graftd was built without the web UI. The "
+    "status is at <a href=\"/api/status\">/api/status</a>.";
 
 struct File {
   std::string content_type;
@@ -126,7 +126,7 @@ HttpResponse Assets::answer(const HttpRequest& request) const {
   const std::string path = request.path == "/" ? "/index.html" : request.path;
   std::optional<File> file = directory_.empty() ? find_embedded(path) : read_file(directory_, path);
   if (!file) {
-    return json_error(404, "not_found", "vizor has nothing at this path; the page is at /");
+    return json_error(404, "not_found", "no such path; the web UI is at /");
   }
   HttpResponse response;
   const std::string* known = request.header("if-none-match");

@@ -59,7 +59,8 @@ void read_files(const std::vector<DroppedFile>& files, foreign::Logs& logs) {
 HttpResponse answer_to(const ExplainWorker::Job& job) {
   const auto files = files_in_form(job.content_type, job.body);
   if (!files || files->empty()) {
-    return bad_request("the body is a form with files: curl -F f=@node0.log URL/api/explain");
+    return bad_request(
+        "the body must be a multipart form with files: curl -F f=@node0.log URL/api/explain");
   }
   try {
     return {.status = 200,
@@ -127,7 +128,7 @@ std::string explain_files(const std::vector<DroppedFile>& files, std::int64_t no
   answer += ",\"story\":" + to_json(story);
   answer += ",\"checks\":" + (is_own ? checks_json(checker, number) : checks_json(logs));
   append_field(answer, "lines", logs.figures().lines);
-  append_field(answer, "not_understood", logs.figures().not_understood);
+  append_field(answer, "unparsed", logs.figures().not_understood);
   append_field(answer, "left_out", left_out);
   answer += ",\"summary\":";
   append_json_string(answer, summary_of(logs) + checks_of(logs));
@@ -191,7 +192,7 @@ void VizorServer::State::explain(HttpRequest request, const HttpRespond& respond
     });
   };
   if (!explainer->submit(std::move(job))) {
-    respond(busy_error("vizor reads other logs just now; send the same again in a second"));
+    respond(busy_error("vizor is busy analyzing other logs; retry in a second"));
   }
 }
 

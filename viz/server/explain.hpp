@@ -32,7 +32,7 @@ std::optional<std::vector<DroppedFile>> files_in_form(std::string_view content_t
 // Events that one answer holds; when the logs have more lines, only those that say something.
 inline constexpr std::size_t explained_events_max = 200'000;
 
-// {"source":"3 files of etcd 3.4.23","story":...,"lines":N,"not_understood":M,"checks":[...],...},
+// {"source":"3 files of etcd 3.4.23","story":...,"lines":N,"unparsed":M,"checks":[...],...},
 // and then the events as readers get them, one a line. Throws std::runtime_error, with a sentence,
 // when no line is of a log that is known.
 std::string explain_files(const std::vector<DroppedFile>& files, std::int64_t now_us);

@@ -49,15 +49,15 @@ void Gate::take_tokens() {
   changed_ = true;
   std::string sentence = file_text_
                              ? "tokens in " + token_file_ + ": " + std::to_string(tokens_.size())
-                             : token_file_ + " is not there, or cannot be read";
+                             : token_file_ + " does not exist or cannot be read";
   if (list.unreadable_line > 0) {
     sentence += "; line " + std::to_string(list.unreadable_line) +
-                " is not NAME RIGHT SHA256, and does not count";
+                " is not NAME PERMISSION SHA256 and is ignored";
   }
   if (std::ranges::none_of(tokens_,
                            [](const Token& one) { return covers(one.right, Right::look); })) {
     sentence +=
-        "; nobody can log in until you type: graftd vizor token " + token_file_ + " NAME look";
+        "; nobody can log in until you run: graftd vizor token " + token_file_ + " NAME view";
   }
   say_(sentence);
 }
@@ -121,15 +121,18 @@ std::optional<HttpResponse> Gate::refuse(const HttpRequest& request,
     return std::nullopt;
   }
   tell(false, what, who, request.remote);
-  const std::string needs = "this needs a token with the right to " + std::string(name_of(needed));
+  const std::string needs =
+      "this request requires a token with the permission " + std::string(name_of(needed));
   if (who.right != Right::none) {
     return json_error(
-        403, "forbidden", needs + "; " + who.name + " may " + std::string(name_of(who.right)));
+        403,
+        "forbidden",
+        needs + "; " + who.name + " has the permission " + std::string(name_of(who.right)));
   }
-  HttpResponse response =
-      json_error(401,
-                 "unauthenticated",
-                 needs + ", as Authorization: Bearer TOKEN; `graftd vizor token` makes one");
+  HttpResponse response = json_error(
+      401,
+      "unauthenticated",
+      needs + "; send it as Authorization: Bearer TOKEN, or create one with `graftd vizor token`");
   // Some collectors wait to be asked for Basic; a browser would open a window for it.
   response.headers.emplace_back("WWW-Authenticate",
                                 needed == Right::send ? "Basic realm=\"vizor\"" : "Bearer");
@@ -178,8 +181,8 @@ void Gate::tell(bool allowed,
                 const std::string& remote) {
   refusals_ += allowed ? 0 : 1;
   if (++(allowed ? allowed_this_minute_ : refused_this_minute_) <= lines_per_minute_max) {
-    say_("audit: " + (who.name.empty() ? "a stranger" : who.name) + " from " + remote +
-         (allowed ? " was allowed " : " was refused ") + std::string(what));
+    say_("audit: " + (who.name.empty() ? "an unauthenticated client" : who.name) + " from " +
+         remote + (allowed ? " was allowed " : " was denied ") + std::string(what));
   }
 }
 
@@ -190,8 +193,8 @@ void Gate::tell_untold() {
   const std::size_t refused = untold(refused_this_minute_);
   const std::size_t allowed = untold(allowed_this_minute_);
   if (refused + allowed > 0) {
-    say_("audit: in the last minute " + std::to_string(refused) + " more were refused, and " +
-         std::to_string(allowed) + " more allowed");
+    say_("audit: in the last minute " + std::to_string(refused) +
+         " more requests were denied and " + std::to_string(allowed) + " more allowed");
   }
   minute_began_us_ = now_us_;
 }

@@ -19,8 +19,8 @@ constexpr std::string_view form_begin = R"(<!doctype html>
 <p role="alert">)";
 constexpr std::string_view form_end = R"(</p>
 <button>Log in</button>
-<p class="muted">Whoever runs this vizor makes one with
-<code>graftd vizor token FILE NAME look</code></p>
+<p class="muted">The operator of this vizor can create a token with
+<code>graftd vizor token FILE NAME view</code></p>
 </form></main></html>
 )";
 
@@ -42,9 +42,10 @@ HttpResponse login_form(std::string_view remark) {
 std::string_view remark_for(const HttpRequest& request) {
   const std::string* site = request.header("sec-fetch-site");
   if (site == nullptr) {
-    return "A browser stays logged in only over https, or at localhost.";
+    return "Login sessions require HTTPS, except on localhost.";
   }
-  return *site == "cross-site" ? R"(Logged in already? <a href="./">Go on to the page.</a>)" : "";
+  return *site == "cross-site" ? R"(Logged in already? <a href="./">Continue to the web UI.</a>)"
+                               : "";
 }
 
 // Without the blanks that are copied along.
@@ -81,7 +82,7 @@ std::optional<HttpResponse> VizorServer::State::admit(const HttpRequest& head) {
 HttpResponse VizorServer::State::log_in(const HttpRequest& request) {
   const std::optional<std::string> cookie =
       gate ? gate->log_in(request, token_in_form(request.body)) : "";
-  return cookie ? to_the_page(*cookie) : login_form("That is no token for this page.");
+  return cookie ? to_the_page(*cookie) : login_form("This token is not valid for the web UI.");
 }
 
 HttpResponse VizorServer::State::log_out(const HttpRequest& request) {

@@ -21,7 +21,7 @@ namespace json = boost::json;
 // What a page writes is typed by a person.
 constexpr std::size_t value_bytes_max = 4096;
 constexpr std::string_view how_to_name =
-    "events alone do not prove where one is: start vizor with -nodes HOST:PORT,...";
+    "addresses in events are not trusted, so start vizor with -nodes HOST:PORT,...";
 constexpr std::array on_a_node = {"kill", "pause", "resume", "isolate", "cut", "delay", "clear"};
 
 // Where it takes requests. Events tell it, and anybody may send events: so it is read and written
@@ -63,10 +63,10 @@ CommandOrRefusal write_line(const json::object& wish,
   const std::string_view key = text_of(wish, "key");
   const std::string_view value = text_of(wish, "value");
   if (key.empty() || key.size() > value_bytes_max || value.size() > value_bytes_max) {
-    return bad_request("put takes a key and a value of at most 4096 bytes");
+    return bad_request("put requires a key and a value of at most 4096 bytes");
   }
   if (value == "-") {
-    return bad_request("the value - stands for standard input, and a page has none");
+    return bad_request("the value - means standard input, which the web UI cannot use");
   }
   std::string endpoints = endpoints_for(view, nodes);
   if (endpoints.empty()) {
@@ -91,20 +91,20 @@ CommandOrRefusal fault_line(const std::string& verb,
   const std::optional<std::string> address =
       node == view.nodes().end() ? std::nullopt : address_of(node->second, nodes);
   if (!address) {
-    return bad_request("vizor does not know where that node takes requests; " +
+    return bad_request("vizor has no verified client address for that node; " +
                        std::string(how_to_name));
   }
   CommandLine line{"chaos", verb};
   if (verb == "cut") {
     const std::string peer(text_of(wish, "peer"));
     if (!view.nodes().contains(peer) || !is_plain(peer) || peer == node->first) {
-      return bad_request("cut takes the name of another node as peer");
+      return bad_request("cut requires the name of another node as peer");
     }
     line = {"chaos", "partition", peer};
   } else if (verb == "delay") {
     const std::string_view time = text_of(wish, "time");
     if (!is_plain(time)) {
-      return bad_request("delay takes a time, as 200ms");
+      return bad_request("delay requires a duration as time, such as 200ms");
     }
     line.emplace_back(time);
   }
@@ -124,15 +124,17 @@ CommandOrRefusal read_page_command(std::string_view body,
   json::monotonic_resource storage;
   const std::optional<json::value> value = parse_json(body, &storage);
   if (!value || !value->is_object()) {
-    return bad_request(R"(a command is a JSON object, as {"do":"pause","node":"node0"})");
+    return bad_request(
+        R"(a command must be a JSON object, such as {"action":"pause","node":"node0"})");
   }
   const json::object& wish = value->get_object();
-  const std::string verb(text_of(wish, "do"));
+  const std::string verb(text_of(wish, "action"));
   if (verb == "put") {
     return write_line(wish, view, nodes);
   }
   if (std::ranges::find(on_a_node, verb) == on_a_node.end()) {
-    return bad_request("do is one of put, kill, pause, resume, isolate, cut, delay, clear");
+    return bad_request(
+        "action must be one of put, kill, pause, resume, isolate, cut, delay, clear");
   }
   return fault_line(verb, wish, view, nodes);
 }
@@ -142,7 +144,7 @@ std::string to_json(const CommandOutcome& outcome) {
   append_ascii(out, outcome.command);
   out += ",\"exit\":";
   append_number(out, std::int64_t{outcome.exit});
-  out += ",\"said\":";
+  out += ",\"output\":";
   append_ascii(out, outcome.said);
   return out + "}";
 }

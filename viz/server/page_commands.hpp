@@ -44,14 +44,14 @@ struct CommandedNodes {
 
 using CommandOrRefusal = std::variant<CommandLine, HttpResponse>;
 
-// {"do":"isolate","node":"node0"}; {"do":"cut","node":"node0","peer":"node1"};
-// {"do":"delay","node":"node0","time":"200ms"}; {"do":"put","key":"user","value":"kj"}; and
+// {"action":"isolate","node":"node0"}; {"action":"cut","node":"node0","peer":"node1"};
+// {"action":"delay","node":"node0","time":"200ms"}; {"action":"put","key":"user","value":"kj"}; and
 // kill, pause, resume, clear like isolate. `view` has the addresses of nodes.
 CommandOrRefusal read_page_command(std::string_view body,
                                    const View& view,
                                    const CommandedNodes& nodes);
 
-// {"command":"graftd chaos isolate -on node:127.0.0.1:11000","exit":0,"said":"fault 7f3a: ..."}
+// {"command":"graftd chaos isolate -on node:127.0.0.1:11000","exit":0,"output":"fault 7f3a: ..."}
 std::string to_json(const CommandOutcome& outcome);
 
 // Carries out what pages command, one after the other, on a thread of its own: a command waits for

@@ -13,8 +13,8 @@ namespace {
 using State = VizorServer::State;
 
 HttpResponse method_not_allowed(std::string_view allowed) {
-  HttpResponse response = json_error(
-      405, "method_not_allowed", "this path takes " + std::string(allowed) + " and nothing else");
+  HttpResponse response =
+      json_error(405, "method_not_allowed", "this path supports only " + std::string(allowed));
   response.headers.emplace_back("Allow", allowed);
   return response;
 }
@@ -32,10 +32,11 @@ HttpResponse asset(const State& state, const HttpRequest& request) {
 }
 
 HttpResponse no_such_api(const State&) {
-  return json_error(404,
-                    "not_found",
-                    "there are /api/status, /api/story, /api/events, /api/checks, /api/search, "
-                    "/api/histogram, /api/compare and /api/lessons");
+  return json_error(
+      404,
+      "not_found",
+      "no such endpoint; use /api/status, /api/story, /api/events, /api/checks, /api/search, "
+      "/api/histogram, /api/compare or /api/lessons");
 }
 
 // Gives a function as much as it takes.

@@ -35,10 +35,8 @@ std::optional<std::uint64_t> query_number(const HttpRequest& request,
 }
 
 HttpResponse busy() {
-  HttpResponse response = json_error(429,
-                                     "busy",
-                                     "vizor's queue is full; send the same again in a second",
-                                     {.leader = {}, .retryable = true});
+  HttpResponse response = json_error(
+      429, "busy", "vizor's queue is full; retry in a second", {.leader = {}, .retryable = true});
   response.headers.emplace_back("Retry-After", "1");
   return response;
 }
@@ -56,9 +54,9 @@ HttpResponse answer_of(const Intake& intake) {
                      ",\"duplicate\":" + std::to_string(intake.duplicate) +
                      ",\"malformed\":" + std::to_string(intake.malformed);
   if (intake.refused > 0) {
-    body += ",\"refused\":" + std::to_string(intake.refused) + ",\"message\":\"vizor shows " +
-            std::to_string(Ingest::members_max) +
-            " nodes; what further ones send is counted and dropped\"";
+    body += ",\"refused\":" + std::to_string(intake.refused) +
+            ",\"message\":\"vizor shows at most " + std::to_string(Ingest::members_max) +
+            " nodes; events from other nodes are counted and dropped\"";
   }
   return json_response(200, body + "}");
 }
@@ -81,7 +79,7 @@ HttpResponse VizorServer::State::status() const {
           ",\"events_max\":" + std::to_string(options.journal.events_max) +
           ",\"bytes_max\":" + std::to_string(options.journal.bytes_max) +
           "},\"queued_bodies\":" + std::to_string(worker->bodies()) +
-          ",\"unsettled\":" + std::to_string(record.unsettled()) +
+          ",\"reorder_buffer\":" + std::to_string(record.unsettled()) +
           ",\"pages\":" + std::to_string(pages.size()) + ",\"last_malformed\":";
   append_ascii(body, worker->last_malformed());
   body += ",\"state\":" + record.state(shown_us()) + "}";
@@ -100,7 +98,7 @@ HttpResponse VizorServer::State::story(const HttpRequest& request) const {
   const std::optional<std::uint64_t> count = query_number(request, "n", events_max);
   if (!count) {
     return json_error(
-        400, "bad_request", "n is a whole number: so many incidents, the newest first");
+        400, "bad_request", "n must be an integer: the number of incidents, newest first");
   }
   story::Story told = record.story(shown_us());
   told.incidents.resize(std::min<std::size_t>(*count, told.incidents.size()));
@@ -125,10 +123,9 @@ HttpResponse VizorServer::State::events(const HttpRequest& request) const {
   const std::optional<std::uint64_t> from = query_number(request, "from", 0);
   const std::optional<std::uint64_t> count = query_number(request, "n", events_default);
   if (!from || !count || *count > events_max) {
-    return json_error(
-        400,
-        "bad_request",
-        "from and n are whole numbers, and n is at most " + std::to_string(events_max));
+    return json_error(400,
+                      "bad_request",
+                      "from and n must be integers, and n at most " + std::to_string(events_max));
   }
   const std::uint64_t first = std::max(*from, journal.first());
   std::string body = "[";
@@ -149,16 +146,16 @@ HttpResponse VizorServer::State::found(const HttpRequest& request) const {
   const std::optional<std::uint64_t> count = query_number(request, "n", events_default);
   if (!text || text->empty() || text->size() > search_text_bytes_max || !from || !count ||
       *count == 0 || *count > events_max) {
-    return json_error(
-        400,
-        "bad_request",
-        "q is the text that is looked for, of 1 to " + std::to_string(search_text_bytes_max) +
-            " bytes; from and n are whole numbers, and n is 1 to " + std::to_string(events_max));
+    return json_error(400,
+                      "bad_request",
+                      "q must be a search text of 1 to " + std::to_string(search_text_bytes_max) +
+                          " bytes; from and n must be integers, and n from 1 to " +
+                          std::to_string(events_max));
   }
   const std::optional<std::uint64_t> before =
       query_number(request, "before", record.journal().next());
   if (!before) {
-    return json_error(400, "bad_request", "before is a whole number");
+    return json_error(400, "bad_request", "before must be an integer");
   }
   const std::string type = request.query_value("type").value_or("");
   const Matches matches =
@@ -185,10 +182,11 @@ HttpResponse VizorServer::State::bins(const HttpRequest& request) const {
   const std::optional<std::uint64_t> count = query_number(request, "bins", bins_max);
   if (!width_ms || *width_ms < 100 || *width_ms > 3'600'000 || !count || *count == 0 ||
       *count > bins_max) {
-    return json_error(400,
-                      "bad_request",
-                      "width_ms is a whole number from 100 to 3600000, and bins one from 1 to " +
-                          std::to_string(bins_max));
+    return json_error(
+        400,
+        "bad_request",
+        "width_ms must be an integer from 100 to 3600000, and bins an integer from 1 to " +
+            std::to_string(bins_max));
   }
   const Histogram counted =
       request.query_value("all")
@@ -221,27 +219,31 @@ HttpResponse VizorServer::State::metrics() const {
   const Counters& counters = record.view().counters();
   const Journal& journal = record.journal();
   MetricsText out;
-  out.counter("graftd_vizor_events_total", "Events in the record so far.", journal.next());
+  out.counter("graftd_vizor_events_total", "Events added to the event log.", journal.next());
   out.counter(
-      "graftd_vizor_events_dropped_total", "Oldest events that had to make room.", journal.first());
-  out.counter("graftd_vizor_duplicates_total", "What came again.", counters.duplicates);
-  out.counter("graftd_vizor_malformed_total", "What was no event.", counters.malformed);
-  out.counter("graftd_vizor_refused_total", "Of nodes beyond the limit.", counters.refused);
-  out.counter("graftd_vizor_gaps_total", "Holes in what nodes told.", counters.gaps);
-  out.counter("graftd_vizor_late_total", "Events whose place had passed.", counters.late);
-  out.gauge("graftd_vizor_record_bytes", "Memory of the record.", journal.bytes());
+      "graftd_vizor_events_dropped_total", "Old events evicted from memory.", journal.first());
+  out.counter("graftd_vizor_duplicates_total", "Duplicate events received.", counters.duplicates);
+  out.counter("graftd_vizor_malformed_total",
+              "Inputs that could not be parsed as events.",
+              counters.malformed);
+  out.counter(
+      "graftd_vizor_refused_total", "Events dropped because of the node limit.", counters.refused);
+  out.counter("graftd_vizor_gaps_total", "Gaps in the nodes' event sequences.", counters.gaps);
+  out.counter(
+      "graftd_vizor_late_total", "Events that arrived too late to be ordered.", counters.late);
+  out.gauge("graftd_vizor_event_log_bytes", "Memory used by the event log.", journal.bytes());
   if (const EventFiles* files = worker->files()) {
-    out.gauge("graftd_vizor_store_bytes", "Files of the record.", files->bytes());
+    out.gauge("graftd_vizor_store_bytes", "Size of the event log on disk.", files->bytes());
     out.counter("graftd_vizor_store_lost_total",
-                "Lines that could not be written to the files.",
+                "Events that could not be written to disk.",
                 files->lost());
   }
-  out.gauge("graftd_vizor_pages", "Pages that are connected.", pages.size());
+  out.gauge("graftd_vizor_ui_clients", "Connected web UI clients.", pages.size());
   out.gauge("graftd_vizor_violations",
-            "Safety rules that were seen broken.",
+            "Invariant violations detected.",
             record.view().violations().size());
   out.counter("graftd_vizor_denied_total",
-              "Requests without the right that they need.",
+              "Requests denied for lack of permission.",
               gate ? gate->refusals() : 0);
   process.add_to(out);
   return std::move(out).answer();
@@ -269,13 +271,13 @@ void VizorServer::State::command(const HttpRequest& request, const HttpRespond& 
   if (!takes_commands()) {
     return respond(json_error(403,
                               "forbidden",
-                              "this vizor takes no commands: start it with -allow-chaos and an "
-                              "-addr on this machine, as 127.0.0.1:8090, to allow them"));
+                              "commands are disabled; start vizor with -allow-chaos and a loopback "
+                              "-addr, such as 127.0.0.1:8090"));
   }
   const std::string* host = request.header("host");
   if (!gate && (host == nullptr || !is_local_host(*host, options.hosts))) {
     return respond(json_error(
-        421, "misdirected_request", "vizor takes commands at 127.0.0.1 and localhost only"));
+        421, "misdirected_request", "vizor accepts commands at 127.0.0.1 and localhost only"));
   }
   if (classroom != nullptr) {
     return classroom->command(request.body, respond);

@@ -73,7 +73,7 @@ void VizorServer::State::begin() {
   HttpServerOptions http = http_options(options);
   http.admit = [weak](const HttpRequest& head) {
     const auto self = weak.lock();
-    return self ? self->admit(head) : busy_error("vizor ends");
+    return self ? self->admit(head) : busy_error("vizor is shutting down");
   };
   http.on_turned_away = [weak](const TurnedAway& it) {
     if (const auto self = weak.lock(); self && self->gate) {
@@ -123,7 +123,7 @@ std::unique_ptr<EventFiles> VizorServer::State::open_store(Ingest& ingest) {
   // More would not fit into the record anyway.
   const std::uint64_t documents = restore(*files, options.journal.bytes_max, ingest, record);
   if (documents > 0) {
-    options.say("took up " + std::to_string(documents) + " events that are kept in " +
+    options.say("loaded " + std::to_string(documents) + " stored events from " +
                 options.store->directory);
   }
   return files;
@@ -240,7 +240,7 @@ void VizorServer::State::open_page(std::unique_ptr<WebSocket> socket) {
   if (pages.size() >= options.pages_max) {
     socket->send_text("{\"type\":\"error\",\"message\":\"vizor already serves " +
                       std::to_string(options.pages_max) +
-                      " pages, and no more; close another one and reload\"}");
+                      " web UI clients, which is the limit; close another tab and reload\"}");
     socket->close();
     return;
   }

@@ -26,9 +26,9 @@ class StoryNews {
   // Grows with each change; 0: nothing was taken yet.
   std::uint64_t version() const { return version_; }
 
-  // The message "story": `members`, `now`, `reign` and `quiet`, which replace those that the page
-  // has; those `incidents` that are new or changed after version `known`; and `gone`, the ids of
-  // those that are told no more, because later events made another one of them.
+  // The message "story": `members`, `now`, `leaders` and `healthy_periods`, which replace
+  // those that the page has; those `incidents` that are new or changed after version `known`; and
+  // `gone`, the ids of those that are told no more, because later events made another one of them.
   std::string since(std::uint64_t known) const;
 
  private:

@@ -20,7 +20,7 @@ bool is_hash(std::string_view text) {
 }  // namespace
 
 std::string_view name_of(Right right) {
-  constexpr std::array<std::string_view, 4> names = {"none", "send", "look", "command"};
+  constexpr std::array<std::string_view, 4> names = {"none", "ingest", "view", "command"};
   return names.at(static_cast<std::size_t>(right));
 }
 

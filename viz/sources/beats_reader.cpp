@@ -54,8 +54,8 @@ std::optional<BeatsFrame> BeatsReader::next() {
 
 BeatsReader::Step BeatsReader::read(std::string_view& rest, bool inside, BeatsFrame& frame) {
   if (!rest.empty() && rest[0] != '2') {
-    return fail(rest[0] == '1' ? "the sender speaks version 1 of the protocol; vizor needs 2"
-                               : "these bytes are not of the Lumberjack protocol");
+    return fail(rest[0] == '1' ? "the sender uses protocol version 1; vizor requires version 2"
+                               : "the data is not in the Lumberjack protocol");
   }
   if (rest.size() < head_bytes + number_bytes) {
     return Step::more;
@@ -64,8 +64,8 @@ BeatsReader::Step BeatsReader::read(std::string_view& rest, bool inside, BeatsFr
     case 'W':
       frame = BeatsWindow{number_at(rest, head_bytes)};
       if (number_at(rest, head_bytes) > window_max) {
-        return fail("a window of " + std::to_string(number_at(rest, head_bytes)) + " documents; " +
-                    std::to_string(window_max) + " are the limit");
+        return fail("a window of " + std::to_string(number_at(rest, head_bytes)) +
+                    " documents exceeds the limit of " + std::to_string(window_max));
       }
       rest.remove_prefix(head_bytes + number_bytes);
       return Step::frame;
@@ -74,7 +74,7 @@ BeatsReader::Step BeatsReader::read(std::string_view& rest, bool inside, BeatsFr
     case 'C':
       return read_compressed(rest, inside);
     default:
-      return fail("there is no such frame in the Lumberjack protocol");
+      return fail("unknown Lumberjack frame type");
   }
 }
 
@@ -85,8 +85,8 @@ BeatsReader::Step BeatsReader::read_document(std::string_view& rest, BeatsFrame&
   }
   const std::size_t length = number_at(rest, head_bytes + number_bytes);
   if (length > frame_bytes_max) {
-    return fail("a document of " + std::to_string(length) + " bytes; " +
-                std::to_string(frame_bytes_max) + " are the limit");
+    return fail("a document of " + std::to_string(length) + " bytes exceeds the limit of " +
+                std::to_string(frame_bytes_max));
   }
   if (rest.size() < begin + length) {
     return Step::more;
@@ -104,8 +104,8 @@ BeatsReader::Step BeatsReader::read_compressed(std::string_view& rest, bool insi
     return fail("a compressed frame within a compressed frame");
   }
   if (length > frame_bytes_max) {
-    return fail("a compressed frame of " + std::to_string(length) + " bytes; " +
-                std::to_string(frame_bytes_max) + " are the limit");
+    return fail("a compressed frame of " + std::to_string(length) + " bytes exceeds the limit of " +
+                std::to_string(frame_bytes_max));
   }
   if (rest.size() < begin + length) {
     return Step::more;
@@ -113,7 +113,7 @@ BeatsReader::Step BeatsReader::read_compressed(std::string_view& rest, bool insi
   std::optional<std::string> inflated = inflate_zlib(
       rest.substr(begin, length), std::min(inflated_bytes_max, unpacked_bytes_max(length)));
   if (!inflated) {
-    return fail("a compressed frame that is broken or holds too much");
+    return fail("a compressed frame is corrupt or too large");
   }
   inflated_ = std::move(*inflated);
   inflated_used_ = 0;

@@ -208,7 +208,7 @@ void BeatsSession::acknowledge(std::uint32_t sequence) {
     outgoing_ += static_cast<char>(sequence >> shift & 0xffU);
   }
   if (outgoing_.size() > outgoing_bytes_max) {
-    return end("the sender does not read its acknowledgements");
+    return end("the sender does not read its acknowledgments");
   }
   write();
 }
@@ -252,7 +252,7 @@ struct BeatsServer::State : std::enable_shared_from_this<State> {
     const auto& [host, port] = options.address;
     const auto address = boost::asio::ip::make_address(host, ec);
     if (ec) {
-      throw std::runtime_error("-beats: " + host + " is no address to listen on");
+      throw std::runtime_error("-beats: " + host + " is not a valid listen address");
     }
     const tcp::endpoint endpoint(address, port);
     acceptor.open(endpoint.protocol(), ec);
@@ -268,7 +268,7 @@ struct BeatsServer::State : std::enable_shared_from_this<State> {
     if (ec) {
       throw std::runtime_error("cannot listen for Beats agents on " + to_string(options.address) +
                                ": " + ec.message() +
-                               "; choose another place with -beats HOST:PORT");
+                               "; choose another address with -beats HOST:PORT");
     }
     accept();
   }
@@ -317,8 +317,8 @@ struct BeatsServer::State : std::enable_shared_from_this<State> {
     sessions.erase(id);
     if (!why.empty() && told < told_max) {
       ++told;
-      world.say("the Beats agent at " + name + " was cut off: " + why +
-                (told == told_max ? " (further ones are not told)" : ""));
+      world.say("the Beats agent at " + name + " was disconnected: " + why +
+                (told == told_max ? " (further disconnects are not logged)" : ""));
     }
   }
 

@@ -99,21 +99,21 @@ DockerChoice choose_version(std::string_view answer) {
   const std::optional<DockerVersion> newest =
       root == nullptr ? std::nullopt : parse_version(text_of(*root, "ApiVersion"));
   if (!newest) {
-    return {.version = {}, .wrong = "its answer to /version names no ApiVersion"};
+    return {.version = {}, .wrong = "its response to /version has no ApiVersion"};
   }
   const DockerVersion oldest =
       parse_version(text_of(*root, "MinAPIVersion")).value_or(DockerVersion{});
   const DockerVersion chosen = std::min(version_max, *newest);
   if (chosen < version_min) {
     return {.version = {},
-            .wrong = "it speaks its API up to version " + to_string(*newest) +
-                     ", and vizor needs at least " + to_string(version_min) +
+            .wrong = "it supports API versions up to " + to_string(*newest) +
+                     ", but vizor requires at least " + to_string(version_min) +
                      "; use a newer engine"};
   }
   if (chosen < oldest) {
     return {.version = {},
-            .wrong = "it speaks its API from version " + to_string(oldest) +
-                     " on, and vizor knows it up to " + to_string(version_max) +
+            .wrong = "it requires at least API version " + to_string(oldest) +
+                     ", but vizor supports only up to " + to_string(version_max) +
                      "; use a newer graftd"};
   }
   return {.version = chosen, .wrong = {}};

@@ -98,7 +98,7 @@ void DockerCollector::State::follow_events() {
       UnixGetHandlers{.on_bytes = [this](unsigned, std::string_view) { round_in(round_soon); },
                       .on_end =
                           [this](unsigned, const std::string& why) {
-                            lose(why.empty() ? "it ended the stream of its events" : why);
+                            lose(why.empty() ? "it closed its event stream" : why);
                           }});
 }
 
@@ -121,12 +121,12 @@ void DockerCollector::State::lose(const std::string& why) {
   }
   if (!told_of_failure) {
     told_of_failure = true;
-    world.say("the container engine at " + options.socket + " is not there: " + why +
-              "; vizor asks again until it is");
+    world.say("the container engine at " + options.socket + " is unavailable: " + why +
+              "; vizor keeps retrying");
   } else if (failures == failures_before_hint) {
-    world.say("the container engine at " + options.socket + " still is not there: " + why +
-              "; if it runs again and vizor is in a container, it made a new socket when it "
-              "started and vizor has the old one: restart vizor");
+    world.say("the container engine at " + options.socket + " is still unavailable: " + why +
+              "; if the engine has restarted and vizor runs in a container, the mounted socket is "
+              "stale: restart vizor");
   }
   const auto doublings = std::min<std::size_t>(failures++, 6);
   const Duration delay = std::min(reconnect_max, reconnect_min * (1 << doublings));
@@ -258,8 +258,8 @@ void DockerCollector::State::end_round() {
   for (const std::string& id : std::exchange(to_open, {})) {
     if (open >= options.containers_max) {
       if (!std::exchange(told_of_limit, true)) {
-        world.say("vizor follows " + std::to_string(options.containers_max) +
-                  " containers, and no more; " + containers[id].name + " is left out");
+        world.say("vizor follows at most " + std::to_string(options.containers_max) +
+                  " containers; " + containers[id].name + " is skipped");
       }
       containers[id].opened_for.clear();
       continue;

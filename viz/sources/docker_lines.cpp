@@ -84,11 +84,11 @@ std::string DockerLines::take_frames(std::vector<DockerLine>& out) {
     const auto type = static_cast<FrameType>(rest[0]);
     const std::size_t length = length_of(rest);
     if (type > FrameType::failure || rest.substr(1, 3) != std::string_view("\0\0\0", 3)) {
-      return "these bytes are no frame of a container's log";
+      return "invalid frame in the container's log";
     }
     if (length > frame_bytes_max) {
-      return "a frame of " + std::to_string(length) + " bytes; " + std::to_string(frame_bytes_max) +
-             " are the limit";
+      return "a frame of " + std::to_string(length) + " bytes exceeds the limit of " +
+             std::to_string(frame_bytes_max);
     }
     if (rest.size() < header_bytes + length) {
       break;
@@ -96,7 +96,7 @@ std::string DockerLines::take_frames(std::vector<DockerLine>& out) {
     const std::string_view payload = rest.substr(header_bytes, length);
     rest.remove_prefix(header_bytes + length);
     if (type == FrameType::failure) {
-      wrong = "the engine says: " + std::string(payload);
+      wrong = "the engine reported: " + std::string(payload);
       strip_line_end(wrong);
     } else if (!payload.empty()) {
       wrong = take_piece(type == FrameType::error ? "stderr" : "stdout", payload, out);
@@ -111,7 +111,7 @@ std::string DockerLines::take_piece(const std::string& stream,
                                     std::vector<DockerLine>& out) {
   std::optional<DockerLine> begun = begin_line(piece);
   if (!begun) {
-    return "a line of the container's log has no time in front";
+    return "a line of the container's log has no timestamp";
   }
   begun->stream = stream;
   auto held = held_.find(stream);
@@ -154,7 +154,7 @@ std::string DockerLines::take_bare(std::vector<DockerLine>& out) {
     if (!belongs_to_cut) {
       std::optional<DockerLine> line = begin_line(rest.substr(0, size));
       if (!line) {
-        wrong = "a line of the container's log has no time in front";
+        wrong = "a line of the container's log has no timestamp";
         break;
       }
       line->stream = "stdout";

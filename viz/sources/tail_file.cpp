@@ -21,7 +21,7 @@ constexpr std::size_t piece_bytes = 64 << 10;
 bool is_standard_input(const std::string& path) { return path == "-"; }
 
 std::string name_of(const std::string& path) {
-  return is_standard_input(path) ? "the standard input" : path;
+  return is_standard_input(path) ? "standard input" : path;
 }
 
 // Without waiting, and without a flag on the descriptor: other programs may share it.
@@ -57,7 +57,7 @@ std::string TailFile::open() {
     }
     if (!opened_before_ && told_.empty()) {
       told_ = "missing";
-      say_(path_ + " is not there yet; vizor waits for it");
+      say_(path_ + " does not exist yet; waiting for it");
     }
     return {};
   }
@@ -71,7 +71,7 @@ std::string TailFile::open() {
   }
   if (S_ISDIR(facts.st_mode)) {
     close();
-    return "it is a directory; give the file that the program writes its log to";
+    return "it is a directory; specify the program's log file";
   }
   is_regular_ = S_ISREG(facts.st_mode);
   device_ = facts.st_dev;
@@ -87,13 +87,13 @@ void TailFile::begin_reading() {
                      std::cmp_less_equal(facts.st_size, past_bytes_max_);
   offset_ = whole ? 0 : static_cast<std::uint64_t>(facts.st_size) - past_bytes_max_;
   if (!whole && ::lseek(descriptor_, static_cast<off_t>(offset_), SEEK_SET) >= 0) {
-    say_(name_of(path_) + " is longer than what vizor keeps: it is read from byte " +
-         std::to_string(offset_) + " on");
+    say_(name_of(path_) + " is larger than vizor's event log; reading from byte " +
+         std::to_string(offset_) + " onward");
   }
   lines_.begin(offset_, offset_ > 0);
   head_.clear();
   if (!std::exchange(told_, {}).empty()) {
-    say_(name_of(path_) + " is there now");
+    say_(name_of(path_) + " now exists");
   }
   opened_before_ = true;
 }
@@ -144,7 +144,7 @@ bool TailFile::read(std::int64_t now_us, std::vector<TailLine>& out) {
 // Once, until it is another one.
 void TailFile::tell_trouble(const std::string& wrong) {
   if (std::exchange(told_, wrong) != wrong) {
-    say_("cannot read " + name_of(path_) + ": " + wrong + "; vizor tries again");
+    say_("cannot read " + name_of(path_) + ": " + wrong + "; retrying");
   }
 }
 
@@ -161,7 +161,7 @@ void TailFile::look(std::int64_t now_us, std::vector<TailLine>& out) {
   if (is_standard_input(path_)) {
     lines_.finish(out);
     ended_ = true;
-    say_("the standard input has ended; what came stays");
+    say_("standard input was closed; the events received so far remain available");
   } else if (!is_regular_) {
     lines_.finish(out);  // a named pipe: the next program may open it
   } else if (!is_replaced()) {
@@ -183,7 +183,7 @@ void TailFile::begin_again(std::vector<TailLine>& out) {
   offset_ = 0;
   head_.clear();
   ++begun_;
-  say_(name_of(path_) + " was emptied; vizor reads it from its beginning again");
+  say_(name_of(path_) + " was truncated; reading it from the beginning");
 }
 
 // It may have grown again beyond where it was read to: then its beginning is another one.
@@ -212,7 +212,7 @@ void TailFile::say_of_cut(const std::vector<TailLine>& lines, std::size_t from) 
       told_of_cut_ = true;
       say_(name_of(path_) + ": the line at byte " + std::to_string(lines[at].offset) +
            " is longer than " + std::to_string(TailLines::line_bytes_max) +
-           " bytes; the rest of it is left out, and of others like it");
+           " bytes; this line and other long lines are truncated");
     }
   }
 }

@@ -13,7 +13,7 @@ using Kind = Cause::Kind;
 
 Text ordered(const Cause& cause) {
   const std::string command = cause.text == "partition" ? "isolate" : cause.text;
-  return phrase("Ordered by hand: {}.", {proved("graftd chaos " + command, cause.proof)});
+  return phrase("Injected fault: {}.", {proved("graftd chaos " + command, cause.proof)});
 }
 
 Text stopped(const Case& it) {
@@ -22,12 +22,12 @@ Text stopped(const Case& it) {
     return ordered(cause);
   }
   if (cause.likely && !has_log(it)) {
-    return phrase("Likely its process or its machine was gone: {}.",
-                  {proved("its connections ended", cause.proof)});
+    return phrase("Likely its process or machine went down: {}.",
+                  {proved("its connections closed", cause.proof)});
   }
   if (cause.likely) {
     return phrase("Likely it was killed or crashed: its log ends {}.",
-                  {proved("without a farewell", cause.proof)});
+                  {proved("without a shutdown message", cause.proof)});
   }
   const auto began =
       std::find_if(it.episode.moments.begin(), it.episode.moments.end(), [&](const Moment& moment) {
@@ -35,34 +35,33 @@ Text stopped(const Case& it) {
                cause.proof == std::vector<std::string>{moment.sign.proof};
       });
   if (began != it.episode.moments.end()) {
-    return phrase("Its process {}, and had not said that it would end.",
-                  {proved("began anew", cause.proof)});
+    return phrase("Its process {} without a clean shutdown.", {proved("restarted", cause.proof)});
   }
   const std::size_t tellers = cause.proof.size();
-  return phrase("Its process was gone: {} lost {} to it.",
-                {plain(tellers == 1 ? "another node" : count_text(tellers) + " others"),
+  return phrase("Its process exited: {} lost {} to it.",
+                {plain(tellers == 1 ? "another node" : count_text(tellers) + " other nodes"),
                  proved(tellers == 1 ? "its connection" : "their connections", cause.proof)});
 }
 
 Text slow_disk(const Case& it) {
   if (it.cause.likely) {
-    return phrase("Likely its disk did not answer: it {}, and told nothing.",
-                  {proved("answered others", it.cause.proof)});
+    return phrase("Likely a disk stall: it {} but emitted no events.",
+                  {proved("responded to other nodes", it.cause.proof)});
   }
   if (it.cause.took_us == 0) {
-    return phrase("{} did not answer in time, so it gave up leading.",
+    return phrase("{} did not respond in time, so it stepped down.",
                   {proved("Its disk", it.cause.proof)});
   }
-  return phrase("It waited {} for its disk, and sent no heartbeat meanwhile.",
+  return phrase("It waited {} for its disk and sent no heartbeats in that time.",
                 {proved(duration_text(it.cause.took_us), it.cause.proof)});
 }
 
 Text unknown(const Case& it) {
   if (!has_log(it)) {
-    return phrase("Why is not known: the log of {} is missing.", {plain(it.whom)});
+    return phrase("The cause is unknown: the log of {} is missing.", {plain(it.whom)});
   }
-  return it.changed() ? phrase("Why is not known. It may have stood still, or been cut off.")
-                      : phrase("Why is not known.");
+  return it.changed() ? phrase("The cause is unknown. It may have been paused or partitioned.")
+                      : phrase("The cause is unknown.");
 }
 
 std::uint64_t thrown_away(const Episode& episode) {
@@ -95,16 +94,17 @@ Text waited(const Case& it, const Writes::Waits& waits) {
       phrase(none_lost ? "Writes waited {} at most; none was lost." : "Writes waited {} at most.",
              {strong(duration_text(waits.longest_us))});
   if (waits.unknown > 0) {
-    add_sentence(text,
-                 phrase("{} told that the outcome is unknown.",
-                        {plain(capital(count_text(waits.unknown, "client was", "clients were")))}));
+    add_sentence(
+        text,
+        phrase("{} an \"outcome unknown\" error.",
+               {plain(capital(count_text(waits.unknown, "client received", "clients received")))}));
   }
   return text;
 }
 
 Text waits(const Case& it) {
   if (lost_late(it)) {
-    return phrase("For how long no write could be confirmed is not known.");
+    return phrase("It is unknown how long writes were unavailable.");
   }
   if (!knows_cost(it)) {
     return {};
@@ -118,8 +118,8 @@ Text waits(const Case& it) {
     return {};
   }
   if (!span) {
-    return phrase(it.episode.too_few_later ? "Writes went on until a majority was missing."
-                                           : "Writes went on.");
+    return phrase(it.episode.too_few_later ? "Writes continued until quorum was lost."
+                                           : "Writes continued.");
   }
   if (it.cause.kind == Kind::no_majority && it.changed()) {
     return {};  // the headline says it
@@ -136,12 +136,11 @@ Text waits(const Case& it) {
     return waited(it, *seen);
   }
   if (began_unseen(it)) {
-    return phrase("No write could be confirmed for at least {}.", {strong(duration_text(*span))});
+    return phrase("Writes were unavailable for at least {}.", {strong(duration_text(*span))});
   }
   return it.lasts && !it.episode.after
-             ? phrase("No write could be confirmed for the last {}.",
-                      {strong(duration_text(*span))})
-             : phrase("No write could be confirmed for {}.", {strong(duration_text(*span))});
+             ? phrase("Writes have been unavailable for {}.", {strong(duration_text(*span))})
+             : phrase("Writes were unavailable for {}.", {strong(duration_text(*span))});
 }
 
 }  // namespace
@@ -151,30 +150,30 @@ Text cause_text(const Case& it) {
   switch (cause.kind) {
     case Kind::told_to_end:
       return phrase(
-          cause.likely ? "Likely that is why: its process {} a moment later." : "Its process {}.",
-          {proved("was asked to end", cause.proof)});
+          cause.likely ? "Likely a shutdown: its process {} a moment later." : "Its process {}.",
+          {proved("was asked to stop", cause.proof)});
     case Kind::handed_over:
       if (cause.likely) {
-        return phrase("Likely it was asked to, or had no space left. It has not said.");
+        return phrase("Likely on request, or because its disk was full. It reported no reason.");
       }
-      return phrase("It was {}.", {proved("asked to hand over", cause.proof)});
+      return phrase("It was {}.", {proved("asked to transfer leadership", cause.proof)});
     case Kind::removed:
       return phrase("It was {}.", {proved("removed from the cluster", cause.proof)});
     case Kind::failed:
-      return cause.text.empty() ? phrase("Its log does not say why.")
+      return cause.text.empty() ? phrase("Its log gives no reason.")
                                 : phrase("{}.", {proved(capital(cause.text), cause.proof)});
     case Kind::no_majority:
       if (began_unseen(it)) {
-        return phrase("Since when is not known: their logs end {}.",
-                      {proved("without a farewell", cause.proof)});
+        return phrase("The start of the outage is unknown: their logs end {}.",
+                      {proved("without a shutdown message", cause.proof)});
       }
-      return phrase("{} {} {}, and a majority has to store each write.",
+      return phrase("{} {} {}, and every write needs a quorum.",
                     {proved(list_text(missing_members(it)), cause.proof),
                      plain(missing_members(it).size() > 1 ? "were" : "was"),
                      plain(missing_as(it))});
     case Kind::unheard:
-      return phrase("It {}, and a majority has to store each write.",
-                    {proved("gave up leading", cause.proof)});
+      return phrase("It {}, and every write needs a quorum.",
+                    {proved("stepped down", cause.proof)});
     case Kind::stopped:
       return stopped(it);
     case Kind::slow_disk:
@@ -183,22 +182,24 @@ Text cause_text(const Case& it) {
       return phrase("There was {}.", {proved("no space left on its disk", cause.proof)});
     case Kind::stood_still:
       if (!cause.likely && cause.text.empty()) {
-        return phrase("Its process {}: it was stopped, or got no time.",
+        return phrase("Its process {}: it was suspended or starved of CPU.",
                       {proved("did not run", cause.proof)});
       }
       return cause.likely
                  ? phrase(cause.took_us == 0
-                              ? "Likely its process was stopped or starved: it {}."
-                              : "Likely its process was stopped or starved: it {}, then went on.",
-                          {proved("wrote nothing", cause.proof)})
+                              ? "Likely its process was suspended or starved of CPU: it {}."
+                              : "Likely its process was suspended or starved of CPU: it {}, then "
+                                "resumed.",
+                          {proved("logged nothing", cause.proof)})
                  : ordered(cause);
     case Kind::cut_off:
-      return cause.likely ? phrase("Likely the network between them: it {}, and heard too few.",
-                                   {proved("went on", cause.proof)})
-                          : ordered(cause);
+      return cause.likely
+                 ? phrase("Likely a network partition: it {} but could not reach a quorum.",
+                          {proved("kept running", cause.proof)})
+                 : ordered(cause);
     case Kind::deposed:
-      return phrase("It had missed the leader and asked for votes. {}.",
-                    {proved("A later term always wins", cause.proof)});
+      return phrase("It had missed the leader's heartbeats and started an election. {}.",
+                    {proved("A higher term forces the leader to step down", cause.proof)});
     case Kind::unknown:
       return unknown(it);
   }
@@ -221,9 +222,9 @@ std::vector<std::string> missing_members(const Case& it) {
 std::string missing_as(const Case& it) {
   const Missed& missing = it.episode.missing;
   return missing.all_down      ? "down"
-         : missing.all_cut_off ? "cut off"
-         : missing.all_still   ? "standing still"
-                               : "away";
+         : missing.all_cut_off ? "partitioned"
+         : missing.all_still   ? "paused"
+                               : "unavailable";
 }
 
 std::optional<When> led_again(const Case& it) {
@@ -258,9 +259,9 @@ Text cost_of(const Case& it) {
   }
   if (const std::uint64_t count = thrown_away(it.episode); count > 0) {
     add_sentence(text,
-                 phrase("{} thrown away; confirmed writes are all kept.",
+                 phrase("{} truncated; no committed write was lost.",
                         {plain(capital(count_text(
-                            count, "unconfirmed entry was", "unconfirmed entries were")))}));
+                            count, "uncommitted entry was", "uncommitted entries were")))}));
   }
   return text;
 }

@@ -150,7 +150,7 @@ Election won_election(const Episode& episode, const std::vector<Election>& elect
 }
 
 Text asked_text(const Election& election) {
-  Text text = phrase("{} asked for votes", {proved(election.candidate, {election.proof})});
+  Text text = phrase("{} requested votes", {proved(election.candidate, {election.proof})});
   const std::vector<std::string> yes = who(election, true);
   const std::vector<std::string> no = who(election, false);
   const Text answer =
@@ -165,21 +165,21 @@ Text refusal_text(const Election& election) {
   const Part voter = plain(election.refused_by);
   const Part candidate = plain(election.candidate);
   if (election.votes.empty()) {
-    return phrase("Nobody answered in time.");
+    return phrase("No voter responded in time.");
   }
   switch (election.refusal) {
     case VoteAnswered::Refusal::none:
       return {};
     case VoteAnswered::Refusal::leader_alive:
-      return phrase("{} had heard the leader only shortly before.", {voter});
+      return phrase("{} had recently received a heartbeat from the leader.", {voter});
     case VoteAnswered::Refusal::already_voted:
-      return phrase("{} had voted for another one.", {voter});
+      return phrase("{} had already voted for another candidate.", {voter});
     case VoteAnswered::Refusal::old_term:
-      return phrase("{} asked for a term that was over.", {candidate});
+      return phrase("{} had a stale term.", {candidate});
     case VoteAnswered::Refusal::log_behind:
       return election.lacks == 0
-                 ? phrase("{} lacked entries that {} has.", {candidate, voter})
-                 : phrase("{} lacked the last {}.",
+                 ? phrase("The log of {} was behind that of {}.", {candidate, voter})
+                 : phrase("{} was {} behind.",
                           {candidate, plain(count_text(election.lacks, "entry", "entries"))});
   }
   return {};
@@ -189,11 +189,11 @@ Text won_text(const Election& election, const Reigned& leader) {
   const std::vector<std::string> voters = who(election, true);
   const Part name = proved(leader.leader, {leader.proof});
   if (voters.empty()) {
-    return phrase("{} leads {}.", {name, named_term(leader.term)});
+    return phrase("{} became leader in {}.", {name, named_term(leader.term)});
   }
   const std::string votes = voters.size() == 1 ? "the vote of " : "the votes of ";
   return phrase(
-      "{} leads {}, with {}.",
+      "{} became leader in {}, with {}.",
       {name, named_term(leader.term), proved(votes + voters_text(voters), election.granted)});
 }
 
@@ -254,9 +254,9 @@ std::optional<Incident> Unelected::tell(const Cluster& cluster) const {
       .id = first_,
       .from = from_,
       .to = std::nullopt,
-      .kind = "nobody-elected",
+      .kind = "no-leader-elected",
       .level = Level::bad,
-      .head = phrase("{} asked for votes {} times in {}, and {} elected.",
+      .head = phrase("{} requested votes {} times in {}, and {} elected.",
                      {strong(list_text(names)),
                       strong(count_text(elections)),
                       {.text = times, .proof = {}},
@@ -272,7 +272,7 @@ std::optional<Incident> Unelected::tell(const Cluster& cluster) const {
   incident.rows.push_back({.at = from_,
                            .mark = Mark::ask,
                            .member = names.front(),
-                           .text = phrase("{} asked for votes.", {proved(names.front(), {first_})}),
+                           .text = phrase("{} requested votes.", {proved(names.front(), {first_})}),
                            .why = {},
                            .votes = {},
                            .states = cluster.states(),
@@ -282,12 +282,12 @@ std::optional<Incident> Unelected::tell(const Cluster& cluster) const {
 
 Text Unelected::cause() const {
   if (unreached_.empty() && refused_by_.empty()) {
-    return phrase("Too few agreed. The logs of the others would tell why.");
+    return phrase("No candidate won a quorum of votes. The other nodes' logs would show why.");
   }
   Text text;
   if (!unreached_.empty()) {
     add_sentence(text,
-                 phrase("{} {} not reached.",
+                 phrase("{} {} unreachable.",
                         {strong(list_text(listed(unreached_))),
                          {.text = unreached_.size() > 1 ? "were" : "was", .proof = {}}}));
   }

@@ -34,10 +34,10 @@ bool is_won(const Episode& episode, const Election& election);
 // Of these; one without votes when nobody tells of it.
 Election won_election(const Episode& episode, const std::vector<Election>& elections);
 
-// "node0 asked for votes. node1 refused.", and why.
+// "node0 requested votes. node1 refused.", and why.
 Text asked_text(const Election& election);
 Text refusal_text(const Election& election);
-// "node1 leads term 4, with the vote of node0."
+// "node1 became leader in term 4, with the vote of node0."
 Text won_text(const Election& election, const Reigned& leader);
 
 // A record in which members ask for votes again and again, and nobody leads: what people ask about

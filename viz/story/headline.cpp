@@ -64,20 +64,19 @@ class Headline {
 
   Text trouble() const {
     if (!cluster_.has_majority()) {
-      return phrase(live_ ? "No writes go through." : "No writes went through.");
+      return phrase(live_ ? "Writes are unavailable." : "Writes were unavailable.");
     }
     if (!down_.empty()) {
       return state(down_, "down");
     }
     if (!unheard_.empty()) {
-      return state(unheard_, live_ ? "not heard any more" : "not heard");
+      return state(unheard_, live_ ? "not responding" : "unresponsive");
     }
     if (!cut_.empty()) {
-      return state(cut_, "cut off");
+      return state(cut_, "partitioned");
     }
     if (!still_.empty()) {
-      return phrase(live_ ? "{} {} still." : "{} stood still.",
-                    {plain(list_text(still_)), plain(still_.size() > 1 ? "stand" : "stands")});
+      return phrase("{} {} paused.", {plain(list_text(still_)), plain(be(still_.size()))});
     }
     if (!cluster_.is_led()) {
       return phrase(live_ ? "There is no leader." : "There was no leader.");
@@ -88,22 +87,26 @@ class Headline {
   Text leadership() const {
     if (!cluster_.has_majority()) {
       const std::size_t away = cluster_.voters_missing().names.size();
-      return phrase("{} of {} nodes {} {}.",
-                    {plain(std::to_string(away)),
-                     plain(std::to_string(cluster_.voters())),
-                     plain(be(away)),
-                     plain(cut_.empty() && still_.empty() && unheard_.empty() ? "down" : "away")});
+      return phrase(
+          "{} of {} nodes {} {}.",
+          {plain(std::to_string(away)),
+           plain(std::to_string(cluster_.voters())),
+           plain(be(away)),
+           plain(cut_.empty() && still_.empty() && unheard_.empty() ? "down" : "unavailable")});
     }
     if (cluster_.is_led()) {
       const Reigned& reign = *cluster_.reign();
-      return phrase(live_ ? "{} leads." : "{} led.", {proved(reign.leader, {reign.proof})});
+      return phrase(live_ ? "{} is the leader." : "{} was the leader.",
+                    {proved(reign.leader, {reign.proof})});
     }
     if (!asking_.empty()) {
       const bool many = asking_.size() > 1;
-      return phrase(live_ ? "{} {} for votes." : "{} asked for votes.",
-                    {plain(list_text(asking_)), plain(many ? "ask" : "asks")});
+      return phrase("{} {} {}.",
+                    {plain(list_text(asking_)),
+                     plain(be(asking_.size())),
+                     plain(many ? "candidates" : "a candidate")});
     }
-    return phrase(live_ ? "Nobody leads." : "Nobody led.");
+    return phrase(live_ ? "No node is the leader." : "No node was the leader.");
   }
 
   // ---- since when, in which term, and how many more may fail ----
@@ -137,11 +140,11 @@ class Headline {
     missing.insert(missing.end(), cut_.begin(), cut_.end());
     missing.insert(missing.end(), still_.begin(), still_.end());
     return more == 0
-               ? phrase("Writes go on, but {} until {} {} back.",
+               ? phrase("Writes continue, but {} until {} {} back.",
                         {strong("no other node may fail"),
                          plain(list_text(missing)),
                          plain(missing.size() > 1 ? "are" : "is")})
-               : phrase("Writes go on. {} of the {} may fail.",
+               : phrase("Writes continue. {} of the {} may fail.",
                         {strong(capital(count_text(more)) + " more"), plain(count_text(voters))});
   }
 
@@ -166,8 +169,8 @@ class Headline {
     if (const Member* stale = deposed()) {
       add_sentence(
           text,
-          phrase("{} still believes that it leads {}, but {}.",
-                 {plain(stale->name), named_term(stale->term), strong("can confirm no write")}));
+          phrase("{} still believes it is the leader of {}, but {}.",
+                 {plain(stale->name), named_term(stale->term), strong("cannot commit writes")}));
     } else {
       add_sentence(text, may_fail());
     }
@@ -192,7 +195,7 @@ Now headline(const Cluster& cluster,
              std::int64_t at_us) {
   Now now = Headline(cluster, live, at_us).tell();
   const auto broken = std::find_if(incidents.begin(), incidents.end(), [](const Incident& it) {
-    return it.kind == "rule-broken" || (it.kind == "database-full" && !it.to);
+    return it.kind == "invariant-violated" || (it.kind == "database-full" && !it.to);
   });
   if (broken != incidents.end() && !now.head.empty()) {
     now.level = Level::bad;

@@ -21,8 +21,8 @@ std::string be(const Case& it, std::size_t count) {
 
 Text ended_by_itself(const Case& it) {
   const Part who = member_part(it, it.whom);
-  return it.cause.text.empty() ? phrase("{} ended by itself.", {who})
-                               : phrase("{} ended: {}.", {who, plain(it.cause.text)});
+  return it.cause.text.empty() ? phrase("{} exited unexpectedly.", {who})
+                               : phrase("{} exited: {}.", {who, plain(it.cause.text)});
 }
 
 Text too_few(const Case& it) {
@@ -41,11 +41,11 @@ Span stillness(const Case& it) { return {it.cause.took_us - it.cause.open_us, it
 Text stood_still(const Case& it) {
   const Part who = member_part(it, it.whom);
   if (it.lasts && it.cause.took_us == 0) {
-    return phrase("{} stands still.", {who});
+    return phrase("{} is paused.", {who});
   }
   return it.cause.took_us == 0
-             ? phrase("{} stood still.", {who})
-             : phrase("{} stood still for {}.", {who, plain(duration_text(stillness(it)))});
+             ? phrase("{} was paused.", {who})
+             : phrase("{} was paused for {}.", {who, plain(duration_text(stillness(it)))});
 }
 
 // What happened to the leader.
@@ -53,25 +53,27 @@ Text loss(const Case& it) {
   const Part who = member_part(it, it.whom);
   switch (it.cause.kind) {
     case Kind::told_to_end:
-      return phrase("{} was told to end.", {who});
+      return phrase("{} was shut down.", {who});
     case Kind::handed_over:
-      return phrase(it.cause.likely ? "{} handed over to {}." : "{} handed over to {}, as asked.",
+      return phrase(it.cause.likely ? "{} transferred leadership to {}."
+                                    : "{} transferred leadership to {} on request.",
                     {who, member_part(it, it.episode.after->leader)});
     case Kind::full_disk:
-      return it.cause.by.empty() ? phrase("The disk of {} is full.", {who})
-                                 : phrase("The disk of {} is full. It handed over to {}.",
-                                          {who, member_part(it, it.cause.by)});
+      return it.cause.by.empty()
+                 ? phrase("The disk of {} is full.", {who})
+                 : phrase("The disk of {} is full. It transferred leadership to {}.",
+                          {who, member_part(it, it.cause.by)});
     case Kind::removed:
-      return phrase("{} was removed, as asked.", {who});
+      return phrase("{} was removed on request.", {who});
     case Kind::failed:
       return ended_by_itself(it);
     case Kind::no_majority:
       return too_few(it);
     case Kind::unheard:
-      return phrase("{} heard from too few others.", {who});
+      return phrase("{} lost quorum.", {who});
     case Kind::stopped:
-      return phrase(began_unseen(it)  ? "{} was started again."
-                    : it.cause.likely ? "{} was not heard any more."
+      return phrase(began_unseen(it)  ? "{} was restarted."
+                    : it.cause.likely ? "{} stopped responding."
                                       : "{} stopped.",
                     {who});
     case Kind::slow_disk:
@@ -79,12 +81,12 @@ Text loss(const Case& it) {
     case Kind::stood_still:
       return stood_still(it);
     case Kind::cut_off:
-      return it.cause.likely ? phrase("{} and the others did not hear each other.", {who})
-                             : phrase("{} {} cut off.", {who, plain(be(it, 1))});
+      return it.cause.likely ? phrase("{} lost contact with the other nodes.", {who})
+                             : phrase("{} {} partitioned.", {who, plain(be(it, 1))});
     case Kind::deposed:
-      return phrase("{} came with a newer term.", {member_part(it, it.cause.by)});
+      return phrase("{} appeared with a higher term.", {member_part(it, it.cause.by)});
     case Kind::unknown:
-      return phrase("{} did not lead any more.", {who});
+      return phrase("{} lost leadership.", {who});
   }
   return {};
 }
@@ -96,17 +98,17 @@ Text succession(const Case& it) {
   }
   if (!after) {
     const Part since = plain(duration_text(it.how.now_us - it.cause.since.from_us));
-    return it.lasts          ? phrase("Nobody has led for {}.", {since})
-           : is_complete(it) ? phrase("Nobody took over.")
-                             : phrase("Who took over is not known.");
+    return it.lasts          ? phrase("No leader for {}.", {since})
+           : is_complete(it) ? phrase("No new leader was elected.")
+                             : phrase("The next leader is unknown.");
   }
   const Part who = member_part(it, after->leader);
   if (is_told_late(it)) {
-    return phrase("When it was back, {} led.", {who});
+    return phrase("When it returned, {} was the leader.", {who});
   }
   const std::optional<When> again = led_again(it);
   if (!again) {
-    return phrase("It leads again.");
+    return phrase("It is the leader again.");
   }
   if (it.episode.unseen && it.changed()) {
     return phrase(
@@ -118,11 +120,11 @@ Text succession(const Case& it) {
   }
   const Part time = time_between(it.cause.since, *again, {it.episode.id, after->proof});
   if (!it.changed()) {
-    return phrase("It went on leading after {}.", {time});
+    return phrase("It resumed as leader after {}.", {time});
   }
   if (it.cause.kind == Kind::no_majority) {
-    return phrase(began_unseen(it) ? "No write could be confirmed for at least {}."
-                                   : "No write could be confirmed for {}.",
+    return phrase(began_unseen(it) ? "Writes were unavailable for at least {}."
+                                   : "Writes were unavailable for {}.",
                   {time});
   }
   return after->leader == it.whom ? phrase("{} was elected again after {}.", {who, time})
@@ -141,15 +143,15 @@ Text head_of_leader(const Case& it) {
   return text;
 }
 
-// "was down", "was cut off": what it was while it was away.
+// "was down", "was partitioned": what it was while it was away.
 std::string absence(const Case& it) {
   switch (it.cause.kind) {
     case Kind::cut_off:
-      return "cut off";
+      return "partitioned";
     case Kind::stopped:
       return !it.cause.likely || has_log(it) ? "down"
-             : it.lasts                      ? "not reached any more"
-                                             : "not reached";
+             : it.lasts                      ? "no longer reachable"
+                                             : "unreachable";
     case Kind::failed:
     case Kind::told_to_end:
     case Kind::no_majority:
@@ -162,7 +164,7 @@ std::string absence(const Case& it) {
     case Kind::deposed:
     case Kind::unheard:
     case Kind::unknown:
-      return it.lasts ? "not heard any more" : "not heard";
+      return it.lasts ? "not responding" : "unresponsive";
   }
   return "";
 }
@@ -189,7 +191,7 @@ Text keeps_leading(const Case& it) {
     return {};
   }
   const Part who = member_part(it, it.episode.before->leader);
-  return it.lasts ? phrase("{} leads.", {who}) : phrase("{} kept leading.", {who});
+  return it.lasts ? phrase("{} is the leader.", {who}) : phrase("{} remained the leader.", {who});
 }
 
 Text head_of_others(const Case& it) {
@@ -198,12 +200,12 @@ Text head_of_others(const Case& it) {
   if (it.cause.kind == Kind::failed && count == 1) {
     text = ended_by_itself(it);
   } else if (began_unseen(it)) {
-    const Text rest = phrase(count > 1 ? " were started again." : " was started again.");
+    const Text rest = phrase(count > 1 ? " were restarted." : " was restarted.");
     text.insert(text.end(), rest.begin(), rest.end());
   } else if (it.episode.to && !ended_unseen(it)) {
     const bool stood = it.cause.kind == Kind::stood_still;
     const Text rest = phrase(
-        stood ? " stood still for {}." : " {} {} for {}.",
+        stood ? " was paused for {}." : " {} {} for {}.",
         {plain(!stood                  ? be(it, count)
                : it.cause.open_us != 0 ? duration_text(stillness(it))
                                        : duration_text(between(it.episode.from, *it.episode.to))),
@@ -224,20 +226,20 @@ Text head_of(const Case& it) { return it.led() ? head_of_leader(it) : head_of_ot
 
 std::string kind_of(const Case& it) {
   if (!it.led()) {
-    return it.cause.kind == Kind::failed ? "process-ended" : "follower-away";
+    return it.cause.kind == Kind::failed ? "process-exited" : "follower-unavailable";
   }
   switch (it.cause.kind) {
     case Kind::told_to_end:
-      return "leader-told-to-end";
+      return "leader-shutdown";
     case Kind::handed_over:
-      return "leader-handed-over";
+      return "leader-transferred";
     case Kind::removed:
       return "leader-removed";
     case Kind::failed:
       return "leader-failed";
     case Kind::no_majority:
     case Kind::unheard:
-      return "majority-lost";
+      return "quorum-lost";
     case Kind::stopped:
       return "leader-stopped";
     case Kind::slow_disk:
@@ -245,9 +247,9 @@ std::string kind_of(const Case& it) {
     case Kind::full_disk:
       return "leader-disk-full";
     case Kind::stood_still:
-      return "leader-stood-still";
+      return "leader-paused";
     case Kind::cut_off:
-      return "leader-cut-off";
+      return "leader-partitioned";
     case Kind::deposed:
       return "leader-deposed";
     case Kind::unknown:

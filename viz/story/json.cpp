@@ -9,9 +9,9 @@ namespace {
 
 constexpr std::array<std::string_view, 3> level_names = {"ok", "warn", "bad"};
 constexpr std::array<std::string_view, 7> state_names = {
-    "down", "follows", "learns", "asks", "leads", "unknown", "absent"};
+    "down", "follower", "learner", "candidate", "leader", "unknown", "absent"};
 constexpr std::array<std::string_view, 8> mark_names = {
-    "stop", "cut", "ask", "crown", "back", "slow", "write", "note"};
+    "stop", "cut", "ask", "elected", "back", "slow", "write", "note"};
 
 template <class Names, class Choice>
 std::string_view name_in(const Names& names, Choice choice) {
@@ -67,11 +67,11 @@ void append_text(std::string& out, std::string_view name, const Text& text) {
 void append_states(std::string& out, std::string_view name, const States& states) {
   out += ",\"" + std::string(name) + "\":[";
   append_list(out, states, [&](const MemberState& state) {
-    out += "{\"is\":";
+    out += "{\"role\":";
     append_ascii(out, name_in(state_names, state.is));
     append_field(out, "term", state.term);
-    append_if(out, "cut", state.cut_off);
-    append_if(out, "still", state.stands_still);
+    append_if(out, "partitioned", state.cut_off);
+    append_if(out, "paused", state.stands_still);
     out += '}';
   });
   out += ']';
@@ -94,7 +94,7 @@ void append_row(std::string& out, const Row& row) {
   out += "{\"at\":";
   append_number(out, row.at.from_us);
   append_time(out, "to", row.at.to_us);
-  append_field(out, "mark", name_in(mark_names, row.mark));
+  append_field(out, "icon", name_in(mark_names, row.mark));
   append_field(out, "member", row.member);
   append_text(out, "text", row.text);
   append_text(out, "why", row.why);
@@ -102,7 +102,7 @@ void append_row(std::string& out, const Row& row) {
   append_votes(out, row);
   append_states(out, "states", row.states);
   append_text(out, "until_next", row.until_next);
-  append_if(out, "unserved", row.unserved);
+  append_if(out, "writes_unavailable", row.unserved);
   out += '}';
 }
 
@@ -125,8 +125,8 @@ void append_incident(std::string& out, const Incident& incident) {
   }
   append_field(out, "kind", incident.kind);
   append_field(out, "level", name_of(incident.level));
-  append_text(out, "head", incident.head);
-  append_text(out, "cost", incident.cost);
+  append_text(out, "title", incident.head);
+  append_text(out, "impact", incident.cost);
   append_text(out, "cause", incident.cause);
   append_if(out, "likely", incident.likely);
   out += ",\"members\":";
@@ -137,7 +137,7 @@ void append_incident(std::string& out, const Incident& incident) {
     append_time(out, "no_writes_ms", *incident.no_writes_us / 1000);
   }
   append_states(out, "before", incident.before);
-  out += ",\"rows\":[";
+  out += ",\"steps\":[";
   append_list(out, incident.rows, [&](const Row& row) { append_row(out, row); });
   out += "]}";
 }
@@ -146,7 +146,7 @@ void append_now(std::string& out, const Now& now) {
   out += "{\"at\":";
   append_number(out, now.at_us);
   append_field(out, "level", name_of(now.level));
-  out += ",\"head\":[";
+  out += ",\"title\":[";
   append_list(out, now.head, [&](const Text& sentence) { append_text(out, sentence); });
   out += ']';
   append_text(out, "facts", now.facts);
@@ -175,7 +175,7 @@ std::string to_json(const Story& story) {
   append_names(out, story.members);
   out += ",\"now\":";
   append_now(out, story.now);
-  out += ",\"reign\":[";
+  out += ",\"leaders\":[";
   append_list(out, story.reign, [&](const Reign& reign) {
     append_span(out, reign.from_us, reign.to_us);
     append_leader(out, reign.leader);
@@ -184,7 +184,7 @@ std::string to_json(const Story& story) {
   });
   out += "],\"incidents\":[";
   append_list(out, story.incidents, [&](const Incident& it) { append_incident(out, it); });
-  out += "],\"quiet\":[";
+  out += "],\"healthy_periods\":[";
   append_list(out, story.quiet, [&](const Quiet& quiet) {
     append_span(out, quiet.from_us, quiet.to_us);
     append_text(out, "text", quiet.text);

@@ -72,8 +72,8 @@ Text elected_later(const Episode& episode) {
   if (names.empty()) {
     return phrase("{} was elected.", {who});
   }
-  return phrase(names.size() > 1 ? "{} were started again. {} was elected {} later."
-                                 : "{} was started again. {} was elected {} later.",
+  return phrase(names.size() > 1 ? "{} were restarted. {} was elected {} later."
+                                 : "{} was restarted. {} was elected {} later.",
                 {proved(list_text(names), proof),
                  who,
                  plain(duration_text(between(episode.from, leader.since)))});
@@ -114,7 +114,7 @@ void add_joins(const Episode& episode, Incident& incident, const Telling& how) {
       }
     };
     add(change->added, "joined");
-    add(change->promoted, "may vote now");
+    add(change->promoted, "was promoted to voter");
     add(change->removed, "was removed");
   }
 }
@@ -133,7 +133,7 @@ std::uint64_t sum(const Episode& episode, std::uint64_t Body::*field) {
 }
 
 Text thrown_away(const Part& who, std::uint64_t count) {
-  return phrase("{} threw away {} that only it had. {} confirmed.",
+  return phrase("{} truncated {} that no other node had. {} committed.",
                 {who,
                  plain(count_text(count, "entry", "entries")),
                  plain(count == 1 ? "It was not" : "None was")});
@@ -141,20 +141,20 @@ Text thrown_away(const Part& who, std::uint64_t count) {
 
 Text caught_up(const Part& who, const CaughtUp& it) {
   if (it.bytes == 0) {
-    return phrase("{} was far behind and got a copy of everything.", {who});
+    return phrase("{} was far behind and received a snapshot.", {who});
   }
   constexpr std::uint64_t million = 1'000'000;
   const std::string size = it.bytes < million
                                ? "less than 1 MB"
                                : std::to_string((it.bytes + million / 2) / million) + " MB";
-  return phrase("{} was far behind and got a copy of everything ({}, {}).",
+  return phrase("{} was far behind and received a snapshot ({}, {}).",
                 {who, plain(size), plain(duration_text(it.took_us))});
 }
 
 Text refused(const Part& who, const Episode& episode, const Refused& it) {
   const std::uint64_t count = sum(episode, &Refused::requests);
   const Text reason = it.why.empty() ? phrase(".") : phrase(": {}.", {plain(it.why)});
-  Text text = phrase("{} refused {} in {}",
+  Text text = phrase("{} rejected {} in {}",
                      {who,
                       plain(count_text(count, "request", "requests")),
                       plain(duration_text(between(episode.from, *episode.to)))});
@@ -164,15 +164,15 @@ Text refused(const Part& who, const Episode& episode, const Refused& it) {
 
 // Deletions still go through, so that somebody can make room.
 Text full(const Episode& episode) {
-  return episode.to ? phrase("The database was full. New data was refused for {}.",
+  return episode.to ? phrase("The database was full. New data was rejected for {}.",
                              {plain(duration_text(between(episode.from, *episode.to)))})
-                    : phrase("The database was full. From then on new data was refused.");
+                    : phrase("The database was full. From then on, new data was rejected.");
 }
 
 Text clock_set(const Part& who, const ClockSet& it) {
   const std::int64_t by_us = it.by_us < 0 ? -it.by_us : it.by_us;
   return it.likely_zone
-             ? phrase("The clock of {} is {} off.", {who, plain(duration_text(by_us))})
+             ? phrase("The clock of {} is off by {}.", {who, plain(duration_text(by_us))})
              : phrase("The clock of {} jumped by {}.", {who, plain(duration_text(by_us))});
 }
 
@@ -184,7 +184,7 @@ Text succeeded(const Succeeded& it, const std::string& proof) {
 
 Text missing(const Part& who, const Episode& episode) {
   const std::uint64_t count = sum(episode, &Missing::events);
-  return phrase("{} of {} {} missing. What it did then is not known.",
+  return phrase("{} of {} {} missing. Its activity in that period is unknown.",
                 {plain(capital(count_text(count, "event", "events"))),
                  who,
                  plain(count == 1 ? "is" : "are")});
@@ -202,36 +202,36 @@ Note note_of(const Episode& episode) {
   const Part who = proved(sign.member, {sign.proof});
   if (std::holds_alternative<ThrownAway>(sign.body)) {
     return {
-        "entries-thrown-away", Level::warn, thrown_away(who, sum(episode, &ThrownAway::count)), {}};
+        "entries-truncated", Level::warn, thrown_away(who, sum(episode, &ThrownAway::count)), {}};
   }
   if (const auto* copy = std::get_if<CaughtUp>(&sign.body)) {
     return {"far-behind", Level::warn, caught_up(who, *copy), {}};
   }
   if (const auto* no = std::get_if<Refused>(&sign.body)) {
-    return {"writes-refused", Level::warn, refused(who, episode, *no), {}};
+    return {"writes-rejected", Level::warn, refused(who, episode, *no), {}};
   }
   if (const auto* clock = std::get_if<ClockSet>(&sign.body)) {
-    return {"clock-set",
+    return {"clock-jump",
             Level::warn,
             clock_set(who, *clock),
-            clock->likely_zone ? phrase("Likely another time zone.") : Text{}};
+            clock->likely_zone ? phrase("Likely a different time zone.") : Text{}};
   }
   if (const auto* change = std::get_if<Succeeded>(&sign.body)) {
     return {"leader-lost",
             Level::warn,
             succeeded(*change, sign.proof),
-            phrase("Why, and for how long nobody led, is not known: the logs of the others are "
+            phrase("The cause and the time without a leader are unknown: the other nodes' logs are "
                    "missing.")};
   }
   if (std::holds_alternative<Full>(sign.body)) {
     return {"database-full",
             Level::bad,
             full(episode),
-            phrase("{} has reached its limit, and {}.",
+            phrase("{} reached its storage quota and {}.",
                    {plain(episode.members.front()), proved("raised the alarm", {sign.proof})})};
   }
   if (const auto* rule = std::get_if<RuleBroken>(&sign.body)) {
-    return {"rule-broken",
+    return {"invariant-violated",
             Level::bad,
             phrase("{}. This must never happen.", {proved(capital(rule->text), {sign.proof})}),
             {}};
@@ -262,16 +262,17 @@ Incident tell_beginning(const Episode& episode, const Telling& how) {
   // Logs that begin late tell of a later election as well.
   const bool is_later = how.cluster.is_inferred() && founded == nullptr && !fresh;
   Incident incident = begun(episode,
-                            founded != nullptr ? "cluster-founded"
+                            founded != nullptr ? "cluster-bootstrapped"
                             : is_later         ? "leader-elected"
                                                : "first-election",
                             Level::ok);
   if (is_later) {
     incident.head = elected_later(episode);
-    incident.cause = phrase("What was before is not in these logs.");
+    incident.cause = phrase("These logs do not cover earlier events.");
     incident.cost_known = false;
   } else if (founded != nullptr) {
-    incident.head = phrase("{} founded the cluster.", {proved(founded->member, {founded->proof})});
+    incident.head =
+        phrase("{} bootstrapped the cluster.", {proved(founded->member, {founded->proof})});
     add_sentence(incident.head, joined(episode, *founded));
   } else {
     incident.head = phrase(fresh ? "{} won the first election." : "{} was elected.",
@@ -298,8 +299,8 @@ Incident tell_members(const Episode& episode, const Telling& how) {
                             : promoted ? "member-promoted"
                                        : "member-added",
                             Level::ok);
-  incident.head = phrase(removed    ? "{} {} removed, as asked."
-                         : promoted ? "{} may vote now."
+  incident.head = phrase(removed    ? "{} {} removed on request."
+                         : promoted ? "{} {} promoted to voter."
                                     : "{} joined.",
                          {proved(list_text(episode.members), {episode.id}),
                           plain(episode.members.size() > 1 ? "were" : "was")});
@@ -317,7 +318,7 @@ Incident tell_note(const Episode& episode, const Telling& how) {
   Note note = note_of(episode);
   Incident incident = begun(episode, std::move(note.kind), note.level);
   incident.head = std::move(note.head);
-  incident.likely = !note.cause.empty() && incident.kind == "clock-set";
+  incident.likely = !note.cause.empty() && incident.kind == "clock-jump";
   incident.cause = std::move(note.cause);
   incident.before = padded(episode.states, how);
   Row row = row_of(episode.moments.front(), Mark::note, incident.head);

@@ -51,28 +51,28 @@ Mark mark_of(Kind kind) {
 std::string deed(const Cause& cause) {
   switch (cause.kind) {
     case Kind::told_to_end:
-      return "was told to end";
+      return "was shut down";
     case Kind::handed_over:
-      return "handed over";
+      return "transferred leadership";
     case Kind::removed:
       return "was removed";
     case Kind::failed:
-      return "ended by itself";
+      return "exited unexpectedly";
     case Kind::stopped:
-      return cause.likely ? "was not heard any more" : "stopped";
+      return cause.likely ? "stopped responding" : "stopped";
     case Kind::slow_disk:
       return "waited for its disk";
     case Kind::full_disk:
-      return "had no space left";
+      return "ran out of disk space";
     case Kind::stood_still:
-      return "stood still";
+      return "was paused";
     case Kind::cut_off:
-      return cause.likely ? "was not reached any more" : "was cut off";
+      return cause.likely ? "became unreachable" : "was partitioned";
     case Kind::no_majority:
     case Kind::deposed:
     case Kind::unheard:
     case Kind::unknown:
-      return "was not followed any more";
+      return "lost its followers";
   }
   return "";
 }
@@ -85,7 +85,7 @@ void add_loss(const Case& it, std::vector<Row>& rows) {
                      mark_of(it.cause.kind),
                      it.whom,
                      phrase(led ? "{}, the leader, {}." : "{} {}.",
-                            {who, plain(began_unseen(it) ? "was started again" : deed(it.cause))}),
+                            {who, plain(began_unseen(it) ? "was restarted" : deed(it.cause))}),
                      cause_text(it));
     row.likely = it.cause.likely;
     row.unserved = no_writes(it).has_value() && !lost_late(it);
@@ -127,9 +127,9 @@ void add_missing(const Case& it, std::vector<Row>& rows) {
                           phrase("{} {}.",
                                  {proved(name, {gone->sign.proof}),
                                   plain(stopped  ? "stopped"
-                                        : still  ? "stood still"
-                                        : silent ? "was not heard any more"
-                                                 : "was not reached any more")})));
+                                        : still  ? "was paused"
+                                        : silent ? "stopped responding"
+                                                 : "became unreachable")})));
   }
 }
 
@@ -154,18 +154,17 @@ void add_giving_up(const Case& it, std::vector<Row>& rows) {
     if (sign.when.from_us < it.cause.since.to_us + soon_us) {
       return;  // that is how it began
     }
-    const Text why = role->why == RoleTaken::Why::no_majority
-                         ? phrase("It had heard from no majority.")
+    const Text why = role->why == RoleTaken::Why::no_majority ? phrase("It had lost quorum.")
                      : role->why == RoleTaken::Why::higher_term
-                         ? phrase("It heard of {}.",
+                         ? phrase("It saw {}.",
                                   {sign.term > it.episode.before->term ? named_term(sign.term)
-                                                                       : plain("a later term")})
+                                                                       : plain("a higher term")})
                          : Text{};
     rows.push_back(
         row_at(sign.when,
                Mark::note,
                sign.member,
-               phrase("{} {}.", {plain(sign.member), proved("gave up leading", {sign.proof})}),
+               phrase("{} {}.", {plain(sign.member), proved("stepped down", {sign.proof})}),
                why));
     return;
   }
@@ -217,7 +216,7 @@ std::string return_text(const Cause& cause) {
     case Kind::no_majority:
       return "came back";
     case Kind::cut_off:
-      return "is connected again";
+      return "reconnected";
     case Kind::handed_over:
     case Kind::removed:
     case Kind::slow_disk:
@@ -226,7 +225,7 @@ std::string return_text(const Cause& cause) {
     case Kind::deposed:
     case Kind::unheard:
     case Kind::unknown:
-      return "is back";
+      return "recovered";
   }
   return "";
 }
@@ -270,7 +269,7 @@ void add_returns(const Case& it, std::vector<Row>& rows) {
     for (const Moment& moment : it.episode.moments) {
       const auto* thrown = std::get_if<ThrownAway>(&moment.sign.body);
       if (thrown != nullptr && moment.sign.member == name) {
-        why = phrase("It threw away {}, which only it had.",
+        why = phrase("It truncated {} that no other node had.",
                      {proved(count_text(thrown->count, "entry", "entries"), {moment.sign.proof})});
       }
     }
@@ -278,7 +277,7 @@ void add_returns(const Case& it, std::vector<Row>& rows) {
         back->sign.when,
         Mark::back,
         name,
-        phrase(leader.empty() ? "{} {}." : "{} {}, and follows {}.",
+        phrase(leader.empty() ? "{} {}." : "{} {} as a follower of {}.",
                {proved(name, {back->sign.proof}), plain(return_text(it.cause)), plain(leader)}),
         std::move(why)));
   }
@@ -295,10 +294,9 @@ void add_times(const Case& it, std::vector<Row>& rows) {
     row.states = states_at(it, row.at.from_us);
     if (i == 0 && row.unserved && it.changed()) {
       const bool gone = it.cause.kind == Kind::stopped || it.cause.kind == Kind::failed;
-      row.until_next =
-          phrase("{} {}",
-                 {plain(duration_text(between(row.at, it.episode.after->since))),
-                  plain(gone ? "without a leader" : "in which no write could be confirmed")});
+      row.until_next = phrase("{} {}",
+                              {plain(duration_text(between(row.at, it.episode.after->since))),
+                               plain(gone ? "without a leader" : "with writes unavailable")});
     }
     if (row.mark == Mark::crown && i + 1 < rows.size() && rows[i + 1].mark == Mark::back &&
         is_stretch(row.at, rows[i + 1].at)) {
@@ -321,7 +319,7 @@ void shorten(std::vector<Row>& rows, std::size_t most) {
   *from = row_at(from->at,
                  Mark::note,
                  "",
-                 phrase("{} are left out here.", {plain(count_text(left_out) + " more steps")}));
+                 phrase("{} are omitted.", {plain(count_text(left_out) + " more steps")}));
   from->states = std::move(states);
   rows.erase(from + 1, from + static_cast<std::ptrdiff_t>(left_out));
 }

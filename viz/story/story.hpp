@@ -61,7 +61,7 @@ struct Incident {
   std::string id;  // that of its first event: it stays the same while the incident grows
   When from;
   std::optional<When> to;  // nothing: still going on
-  std::string kind;  // leader-stopped, leader-cut-off, member-added, ... (docs/guides/web-ui.md)
+  std::string kind;        // leader-stopped, member-added, ... (docs/guides/web-ui.md)
   Level level = Level::warn;
   Text head;
   Text cost;
@@ -107,27 +107,28 @@ struct Story {
   std::uint64_t left_out = 0;       // incidents that are older than these
 };
 
-// {"members":["node0"],"now":{"at":µs,"level":"ok","head":[TEXT],"facts":TEXT,"states":[STATE]},
-//  "reign":[{"from":µs,"to":µs,"leader":"node1"|null,"term":4}],
-//  "incidents":[{"id":"node2/1/52","from":µs,"to":µs|null,"kind":"leader-cut-off","level":"warn",
-//    "head":TEXT,"cost":TEXT,"cause":TEXT,"likely":false,"members":[],"leader":"node1","term":4,
+// {"members":["node0"],"now":{"at":µs,"level":"ok","title":[TEXT],"facts":TEXT,"states":[STATE]},
+//  "leaders":[{"from":µs,"to":µs,"leader":"node1"|null,"term":4}],
+//  "incidents":[{"id":"node2/1/52","from":µs,"to":µs|null,"kind":"leader-stopped","level":"warn",
+//    "title":TEXT,"impact":TEXT,"cause":TEXT,"likely":false,"members":[],"leader":"node1","term":4,
 //    "no_writes_ms":680|null,"before":[STATE],
-//    "rows":[{"at":µs,"to":µs,"mark":"crown","member":"node1","text":TEXT,"why":TEXT,
+//    "steps":[{"at":µs,"to":µs,"icon":"elected","member":"node1","text":TEXT,"why":TEXT,
 //      "likely":false,"votes":[["node0",true]],"states":[STATE],"until_next":TEXT,
-//      "unserved":false}]}],
-//  "quiet":[{"from":µs,"to":µs,"text":TEXT}]}
+//      "writes_unavailable":false}]}],
+//  "healthy_periods":[{"from":µs,"to":µs,"text":TEXT}]}
 //
 // TEXT is a list of "plain" and {"t":"the vote of node0","ids":["node0/2/165"],"term":4,
-// "strong":true}, what is empty or false left out. STATE is {"is":"leads","term":4,"cut":true,
-// "still":true}, the last two left out when false; `is` is down, follows, learns, asks, leads,
-// unknown or absent. Fields that are empty, false or 0 may be left out everywhere else, too.
+// "strong":true}, what is empty or false left out. STATE is
+// {"role":"leader","term":4,"partitioned":true,"paused":true}, the last two left out when false;
+// `role` is down, follower, learner, candidate, leader, unknown or absent. Fields that are empty,
+// false or 0 may be left out everywhere else, too.
 std::string to_json(const Story& story);
 std::string to_json(const Incident& incident);
 
 // As people copy it:
-// 21:25:59 node2 was cut off. node1 took over after 0.68 s.
-//          No write could be confirmed for 0.68 s.
-//          +0.61 s  node2 gave up leading.
+// 21:25:59 node2 was partitioned. node1 took over after 0.68 s.
+//          Writes were unavailable for 0.68 s.
+//          +0.61 s  node2 stepped down.
 std::string to_text(const Incident& incident);
 std::string to_text(const Text& text);
 

@@ -310,7 +310,7 @@ Story Teller::State::tell(bool live, std::int64_t now_us) const {
   story.now = headline(known.cluster(), story.incidents, live, now_us);
   if (live && now_us - newest_us > nobody_us && voices.is_any_steady()) {
     story.now.level = Level::warn;
-    story.now.head = {phrase("Nothing has been heard for {}.",
+    story.now.head = {phrase("No events received for {}.",
                              {{.text = duration_text(now_us - newest_us), .proof = {}}})};
     story.now.facts = {};
   }
@@ -319,13 +319,14 @@ Story Teller::State::tell(bool live, std::int64_t now_us) const {
 }
 
 Text Teller::State::quiet_text(std::int64_t from_us, std::int64_t to_us) const {
-  Text text = phrase("Quiet for {}.", {{.text = duration_text(to_us - from_us), .proof = {}}});
+  Text text =
+      phrase("No incidents for {}.", {{.text = duration_text(to_us - from_us), .proof = {}}});
   if (const std::optional<Writes::Figures> figures = writes.between(from_us, to_us)) {
     const std::string count = figures->count == 1
-                                  ? "One write,"
-                                  : std::to_string(figures->count) + " writes, half of them";
+                                  ? "One write, latency"
+                                  : std::to_string(figures->count) + " writes, p50 latency";
     add_sentence(text,
-                 phrase("{} within {}.",
+                 phrase("{} {}.",
                         {{.text = count, .proof = {}},
                          {.text = duration_text(figures->half_within_us), .proof = {}}}));
   }

@@ -89,10 +89,9 @@ Text lost_by_others(const Case& it) {
       {many ? plain(list_text(names)) : member_part(it, names.front()), member_part(it, it.whom)});
   const std::optional<When> again = led_again(it);
   if (again && !it.changed()) {
-    add_sentence(
-        text,
-        phrase(many ? "They followed it again after {}." : "It followed it again after {}.",
-               {plain(duration_text(between(it.cause.since, *again)))}));
+    add_sentence(text,
+                 phrase(many ? "They regained contact after {}." : "It regained contact after {}.",
+                        {plain(duration_text(between(it.cause.since, *again)))}));
   }
   return text;
 }

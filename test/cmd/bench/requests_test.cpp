@@ -90,7 +90,7 @@ TEST_CASE("wrong flags of bench are explained, and belong to it alone") {
   CHECK_THROWS_WITH_AS(
       bench_options({"-reads", "101"}), "-reads: 101 is not between 0 and 100", BadUsage);
   CHECK_THROWS_WITH_AS(bench_options({"-distribution", "zipp"}),
-                       "-distribution: \"zipp\" is none of uniform, zipf, sequential",
+                       "-distribution: \"zipp\" is not one of uniform, zipf, sequential",
                        BadUsage);
   CHECK_THROWS_AS(bench_options({"-duration", "10"}), BadUsage);
   CHECK_THROWS_WITH_AS(

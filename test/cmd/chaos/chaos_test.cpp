@@ -159,34 +159,34 @@ TEST_CASE("what cannot be meant is refused before anything is looked at") {
       {{"delay"}, "graftd chaos delay TIME"},
       {{"delay", "1s", "2s", "3%", "4"}, "graftd chaos delay TIME"},
       {{"delay", "1s", "-for", "30"}, "\"30\" needs a unit: write 30s"},
-      {{"delay", "1s", "-for", "0s"}, "over before it begins"},
-      {{"delay", "1s", "-detach"}, "-detach needs -for"},
-      {{"delay", "1s", "-distribution", "normal"}, "needs a jitter"},
-      {{"delay", "1s", "1s", "-distribution", "odd"}, "none of normal"},
-      {{"delay", "1s", "-id", "a b"}, "is no name"},
-      {{"delay", "1s", "-all-frames", "-to", "10.0.0.1"}, "leave -to"},
-      {{"delay", "1s", "-seed-compatible", "-raft"}, "leave -to"},
-      {{"delay", "1s", "-raft", "-port", "80"}, "give it or -port"},
+      {{"delay", "1s", "-for", "0s"}, "must be greater than zero"},
+      {{"delay", "1s", "-detach"}, "-detach requires -for"},
+      {{"delay", "1s", "-distribution", "normal"}, "requires a jitter"},
+      {{"delay", "1s", "1s", "-distribution", "odd"}, "must be one of normal"},
+      {{"delay", "1s", "-id", "a b"}, "is invalid; use at most 32"},
+      {{"delay", "1s", "-all-frames", "-to", "10.0.0.1"}, "cannot be combined with -to"},
+      {{"delay", "1s", "-seed-compatible", "-raft"}, "cannot be combined with -to"},
+      {{"delay", "1s", "-raft", "-port", "80"}, "use only one of them"},
       {{"delay", "1s", "-port", "70000"}, "port"},
-      {{"delay", "1s", "-gap", "5"}, "-gap means nothing to delay"},
+      {{"delay", "1s", "-gap", "5"}, "-gap does not apply to delay"},
       {{"delay", "1s", "-on", "container:node0"}, "docker exec"},
-      {{"delay", "1s", "-rpc", "append"}, "-rpc is for nodes"},
+      {{"delay", "1s", "-rpc", "append"}, "-rpc applies only to in-process faults"},
       {{"delay", "1s", "-vizor", "http://"}, "-vizor"},
       {{"delay", "1s", "-too", "x"}, "did you mean -to?"},
       {{"loss", "101%"}, "from 0% to 100%"},
-      {{"loss", "5%", "-state", "1"}, "one of them"},
+      {{"loss", "5%", "-state", "1"}, "exactly one of"},
       {{"loss", "-gemodel", "1,2,3,4,5"}, "at most 4"},
-      {{"reorder", "25%"}, "needs -delay"},
+      {{"reorder", "25%"}, "requires -delay"},
       {{"rate", "100kbps"}, "ambiguous"},
-      {{"partition"}, "cut off from whom?"},
-      {{"partition", "10.0.0.1", "-to", "10.0.0.2"}, "either as words or with"},
-      {{"partition", "10.0.0.1", "-mode", "odd"}, "none of drop"},
-      {{"partition", "10.0.0.1", "-backend", "pf"}, "none of nft"},
+      {{"partition"}, "missing peer"},
+      {{"partition", "10.0.0.1", "-to", "10.0.0.2"}, "either as arguments or with"},
+      {{"partition", "10.0.0.1", "-mode", "odd"}, "must be one of drop"},
+      {{"partition", "10.0.0.1", "-backend", "pf"}, "must be one of nft"},
       {{"partition", "10.0.0.1", "-backend", "tc", "-mode", "reset"}, "can only drop"},
-      {{"isolate", "-direction", "up"}, "none of in, out, both"},
+      {{"isolate", "-direction", "up"}, "must be one of in, out, both"},
       {{"clear", "a", "-all"}, "not both"},
-      {{"slow", "1s"}, "there is no fault \"slow\""},
-      {{"-dev", "eth0"}, "which fault?"},
+      {{"slow", "1s"}, "unknown command \"slow\""},
+      {{"-dev", "eth0"}, "missing command"},
   };
   for (const Row& row : table) {
     CAPTURE(row.says);
@@ -262,11 +262,12 @@ TEST_CASE("-json prints one event a line") {
 TEST_CASE("status tells what the kernel counted") {
   Shell shell;
   CHECK(shell({"status"}) == 0);
-  CHECK(shell.out == "no faults here\n");
+  CHECK(shell.out == "no active faults\n");
   CHECK(shell({"delay", "1s", "-id", "a", "-all-frames"}) == 0);
   CHECK(shell({"status"}) == 0);
-  CHECK(shell.out ==
-        "a  delay 1s to everybody on eth0, until cleared, met 7 packets, dropped 2, holds 1\n");
+  CHECK(
+      shell.out ==
+      "a  delay 1s to everybody on eth0, until cleared, matched 7 packets, dropped 2, queued 1\n");
   CHECK(shell({"status", "-json"}) == 0);
   const auto faults = boost::json::parse(shell.out).at("faults").as_array();
   REQUIRE(faults.size() == 1);
@@ -274,7 +275,7 @@ TEST_CASE("status tells what the kernel counted") {
   CHECK(faults[0].at("drops") == 2);
   shell.host.roots.clear();
   CHECK(shell({"status"}) == 0);
-  CHECK(contains(shell.out, "NOT seen in the kernel"));
+  CHECK(contains(shell.out, "NOT found in the kernel"));
 }
 
 TEST_CASE("status finds the band of a fault among several") {
@@ -288,8 +289,8 @@ TEST_CASE("status finds the band of a fault among several") {
     {"kind":"netem","handle":"6a41:","dev":"eth0","parent":"6a11:5","packets":22,"drops":0}
   ])"}}};
   CHECK(shell({"status"}) == 0);
-  CHECK(contains(shell.out, "a  delay 1s to 10.0.0.1 on eth0, until cleared, met 11 packets"));
-  CHECK(contains(shell.out, "b  delay 2s to 10.0.0.2 on eth0, until cleared, met 22 packets"));
+  CHECK(contains(shell.out, "a  delay 1s to 10.0.0.1 on eth0, until cleared, matched 11 packets"));
+  CHECK(contains(shell.out, "b  delay 2s to 10.0.0.2 on eth0, until cleared, matched 22 packets"));
 }
 
 TEST_CASE("status reads the counters of cuts") {
@@ -316,7 +317,7 @@ TEST_CASE("doctor says what is possible and what is missing") {
   CHECK(contains(shell.out, "NO  netem: the host's kernel lacks sch_netem"));
   CHECK(contains(shell.out, "NO  flower: the host's kernel lacks cls_flower"));
   CHECK(contains(shell.out, "ok  partition, isolate: possible"));
-  CHECK(contains(shell.out, "not possible, for want of netem"));
+  CHECK(contains(shell.out, "unavailable, requires netem"));
   shell.host.privileged = false;
   CHECK(shell({"doctor", "-json"}) == 3);
   CHECK(boost::json::parse(shell.out).at("checks").as_array().size() > 5);
@@ -326,14 +327,14 @@ TEST_CASE("doctor without the right to try says so") {
   Shell shell;
   shell.host.answers = {{.words = "lo", .outcome = {.end = Outcome::End::no_namespace}}};
   CHECK(shell({"doctor"}) == 0);
-  CHECK(contains(shell.out, "??  netem: no right to make a scratch network namespace"));
+  CHECK(contains(shell.out, "??  netem: no permission to create a temporary network namespace"));
 }
 
 TEST_CASE("doctor names the package of a missing tool") {
   Shell shell;
   shell.host.answers = {{.words = "nft -v", .outcome = {.end = Outcome::End::missing}}};
   CHECK(shell({"doctor"}) == 4);
-  CHECK(contains(shell.out, "NO  nft: there is no nft here: install the package nftables"));
+  CHECK(contains(shell.out, "NO  nft: command not found: nft; install the package nftables"));
 }
 
 TEST_CASE("flags have twins in the environment, apart from those of a node") {

@@ -111,7 +111,7 @@ TEST_CASE("a kernel without netem ends with its code, and what was done is undon
   const auto [exit, sentence] = bench.refusal(delay());
   CHECK(exit == Exit::unsupported);
   CHECK(contains(sentence, "sch_netem"));
-  CHECK(contains(sentence, "undone again"));
+  CHECK(contains(sentence, "were rolled back"));
   CHECK(bench.host.log.back() == "tc qdisc del dev eth0 root handle 6a10:");
   CHECK(bench.records().empty());
   CHECK(bench.host.roots.empty());
@@ -142,7 +142,7 @@ TEST_CASE("nothing changed, so a failing change leaves the earlier fault in forc
   bench.apply(delay());
   bench.host.answers = {
       {.words = "handle 6a11:", .outcome = {.status = 2, .err = "Error: something new."}}};
-  CHECK(contains(bench.refusal(delay("7f3a", "50ms")).second, "earlier fault stays in force"));
+  CHECK(contains(bench.refusal(delay("7f3a", "50ms")).second, "earlier fault remains active"));
   REQUIRE(bench.records().size() == 1);
   CHECK(describe(bench.records()[0].fault) == "delay 200ms to everybody on eth0");
 }
@@ -200,9 +200,11 @@ TEST_CASE("what is checked before: device, privilege, lo, the default route outs
   Bench bench;
   ApplyWish elsewhere = delay();
   std::get<Shaping>(elsewhere.fault.body).device = "eth7";
-  CHECK(bench.refusal(elsewhere) ==
-        std::pair{Exit::not_found,
-                  std::string("there is no device eth7 here; there are: eth0, eth1, lo")});
+  CHECK(
+      bench.refusal(elsewhere) ==
+      std::pair{Exit::not_found,
+                std::string(
+                    "there is no device eth7 on this machine; available devices: eth0, eth1, lo")});
   std::get<Shaping>(elsewhere.fault.body).device = "lo";
   CHECK(bench.refusal(elsewhere).first == Exit::conflict);
   bench.host.contained = false;
@@ -231,7 +233,7 @@ TEST_CASE("a rehearsal tells what would be in the way") {
   ApplyWish wish = delay();
   wish.dry_run = true;
   CHECK(bench.apply(wish) == Exit::done);
-  CHECK(contains(bench.err.str(), "check: no right to change this machine's network"));
+  CHECK(contains(bench.err.str(), "check: changing this machine's network requires CAP_NET_ADMIN"));
 }
 
 TEST_CASE("vizor is told the beginning and the end") {
@@ -252,7 +254,7 @@ TEST_CASE("a vizor that does not answer is a warning") {
   ApplyWish wish = delay();
   wish.vizor = "vizor";
   CHECK(bench.apply(wish) == Exit::done);
-  CHECK(contains(bench.err.str(), "was not told: connection refused"));
+  CHECK(contains(bench.err.str(), "was not notified: connection refused"));
 }
 
 using namespace testing;
@@ -313,7 +315,8 @@ TEST_CASE("a failing undo ends with code 8 and keeps the record") {
   bench.host.answers = {
       {.words = "tc qdisc del", .outcome = {.status = 2, .err = "Error: something worse."}}};
   CHECK(bench.injector().clear({}) == Exit::undo_failed);
-  CHECK(contains(bench.err.str(), "try by hand:\n  tc qdisc del dev eth0 root handle 6a10:"));
+  CHECK(contains(bench.err.str(),
+                 "to undo it manually, run:\n  tc qdisc del dev eth0 root handle 6a10:"));
   CHECK(bench.records().size() == 1);
 }
 

@@ -266,7 +266,7 @@ TEST_CASE("a delay works in the kernel, or the missing module is named with code
     if (code == 4) {
       expect(contains(space.said, "lacks sch_"), space.said);
       expect(!contains(Space::output("tc qdisc show"), "6a1"), "nothing is left");
-      expect(space.chaos({"status"}) == 0 && contains(space.said, "no faults here"), space.said);
+      expect(space.chaos({"status"}) == 0 && contains(space.said, "no active faults"), space.said);
       return;
     }
     expect(code == 0, space.said);

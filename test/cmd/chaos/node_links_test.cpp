@@ -172,7 +172,8 @@ TEST_CASE("another server that says yes has made no fault") {
   NodeShell shell;
   shell.node.drop_mark();
   CHECK(shell({"delay", "200ms"}) == static_cast<int>(Exit::not_found));
-  CHECK(contains(shell.err, "no graftd node is at 127.0.0.1:"));
+  CHECK(contains(shell.err, "the server at 127.0.0.1:"));
+  CHECK(contains(shell.err, "is not a graftd node"));
 }
 
 TEST_CASE("loss, duplicate, reorder and partition in a node") {
@@ -263,17 +264,18 @@ TEST_CASE("a node that does not answer is explained") {
             host,
             out,
             err) == 5);
-  CHECK(contains(err.str(), "no node answers at localhost:11000: connection refused"));
+  CHECK(contains(err.str(), "cannot reach a node at localhost:11000: connection refused"));
 }
 
 TEST_CASE("what a node cannot do is refused") {
   NodeShell shell;
-  CHECK(contains(shell.usage({"corrupt", "1%"}), "made by the kernel only"));
-  CHECK(contains(shell.usage({"rate", "1mbit"}), "made by the kernel only"));
-  CHECK(contains(shell.usage({"delay", "1s", "-dev", "eth0"}), "leave -dev"));
+  CHECK(contains(shell.usage({"corrupt", "1%"}), "is a kernel-only fault"));
+  CHECK(contains(shell.usage({"rate", "1mbit"}), "is a kernel-only fault"));
+  CHECK(contains(shell.usage({"delay", "1s", "-dev", "eth0"}), "cannot be combined with -dev"));
   CHECK(contains(shell.usage({"delay", "1s", "-to", "a,b"}), "one peer"));
-  CHECK(contains(shell.usage({"partition"}), "cut off from whom?"));
-  CHECK(contains(shell.usage({"partition", "a", "-mode", "reset"}), "loses messages silently"));
+  CHECK(contains(shell.usage({"partition"}), "missing peer"));
+  CHECK(contains(shell.usage({"partition", "a", "-mode", "reset"}),
+                 "can only drop messages silently"));
   CHECK(contains(shell.usage({"delay", "100"}), "needs a unit"));
   CHECK(shell.node.seen().empty());
 }

@@ -40,8 +40,8 @@ TEST_CASE("a foreign root qdisc is refused, and replaced only by force") {
   const Refusal refusal = refused(delayed(), observed);
   CHECK(refusal.exit == Exit::conflict);
   CHECK(refusal.sentence ==
-        "the root qdisc of eth0 is `tbf 1:`, which is not ours; -force replaces it and restores "
-        "nothing");
+        "the root qdisc of eth0 is `tbf 1:`, which graftd did not create; -force replaces it "
+        "permanently");
   CHECK(lines(planned(delayed(), observed, {.force = true}).steps)[0] == prio_tree);
 }
 

@@ -76,7 +76,7 @@ TEST_CASE("no other program than a node is signalled") {
   SignalledShell shell;
   shell.host.listening = {listener("/usr/sbin/nginx", {"nginx"})};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:80"}) == 6);
-  CHECK(contains(shell.err, "is no graftd node: it is left alone"));
+  CHECK(contains(shell.err, "is not a graftd node and was not signaled"));
   shell.host.listening = {listener("/usr/bin/graftd", {"graftd", "vizor", "serve"})};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:8090"}) == 6);
   shell.host.listening = {};

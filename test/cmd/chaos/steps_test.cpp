@@ -117,7 +117,7 @@ const std::vector<Row> table = {
      false,
      "lacks nf_tables"},
     {add_netem, 1, "Cannot find device \"eth0\"", Exit::not_found, false, "no device eth0"},
-    {del_root, 1, "Cannot find device \"eth0\"", Exit::done, true, "went with it"},
+    {del_root, 1, "Cannot find device \"eth0\"", Exit::done, true, "the fault is already removed"},
     {"tc qdisc add dev eth0 root netem delay 1ms",
      2,
      "Error: Exclusivity flag on, cannot modify.",
@@ -144,14 +144,19 @@ const std::vector<Row> table = {
      true,
      "nothing to clear"},
     {del_root, 2, "RTNETLINK answers: Invalid argument", Exit::done, true, "nothing to clear"},
-    {del_root, 2, "Error: Invalid handle.", Exit::done, true, "not ours"},
+    {del_root, 2, "Error: Invalid handle.", Exit::done, true, "not created by graftd"},
     {"tc qdisc del dev eth0 clsact",
      2,
      "Error: Cannot find specified qdisc on specified device.",
      Exit::done,
      true,
-     "not ours"},
-    {"ip link del gc-ifb0", 1, "Cannot find device \"gc-ifb0\"", Exit::done, true, "gone"},
+     "not created by graftd"},
+    {"ip link del gc-ifb0",
+     1,
+     "Cannot find device \"gc-ifb0\"",
+     Exit::done,
+     true,
+     "no longer exists"},
     {"tc qdisc del dev eth0 root netem",
      2,
      "Error: Invalid qdisc name.",
@@ -171,7 +176,7 @@ const std::vector<Row> table = {
      false,
      "try again"},
     {add_netem, 1, "Illegal \"latency\"", Exit::usage, false, "Illegal \"latency\""},
-    {add_netem, 1, "Illegal \"loss percent\"", Exit::usage, false, "does not take"},
+    {add_netem, 1, "Illegal \"loss percent\"", Exit::usage, false, "rejected the value"},
     {add_netem, 1, "Illegal 300000000 time (too large)", Exit::usage, false, "275 s"},
     {add_netem, 1, "What is \"seed\"?", Exit::usage, false, "iproute2 6.6"},
     {add_netem,
@@ -231,7 +236,7 @@ TEST_CASE("a tool that hangs is stopped and said to have been") {
   const Explanation explanation =
       explain(command("tc qdisc show"), {.end = Outcome::End::timed_out});
   CHECK(explanation.exit == Exit::rolled_back);
-  CHECK(explanation.sentence.find("did not end in time") != std::string::npos);
+  CHECK(explanation.sentence.find("timed out") != std::string::npos);
 }
 
 }  // namespace graftd::chaos

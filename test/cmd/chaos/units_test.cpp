@@ -77,7 +77,7 @@ TEST_CASE("a percentage is a number from 0 to 100, with or without its sign") {
   CHECK(tc_percent(parse_percent("loss", "0")) == "0%");
   for (const std::string text : {"", "%", "-1%", "100.1%", "5%%", "five", "5 %", "nan", "1e1"}) {
     CAPTURE(text);
-    CHECK(contains(complaint([&] { parse_percent("loss", text); }), "is no percentage"));
+    CHECK(contains(complaint([&] { parse_percent("loss", text); }), "is not a valid percentage"));
   }
 }
 
@@ -92,8 +92,8 @@ TEST_CASE("a rate is in bits per second") {
 
 TEST_CASE("kbps is refused, because it means bytes to tc and bits elsewhere") {
   CHECK(complaint([] { parse_rate("the rate", "100kbps"); }) ==
-        "the rate \"100kbps\" is ambiguous: bps are bytes for tc and bits elsewhere; write "
-        "100kbit for bits or 800kbit for bytes");
+        "the rate \"100kbps\" is ambiguous: bps means bytes per second in tc but bits per second "
+        "elsewhere; write 100kbit for bits or 800kbit for bytes");
   CHECK(contains(complaint([] { parse_rate("the rate", "512"); }), "write 512kbit or 512mbit"));
   for (const std::string text : {"", "kbit", "0kbit", "-1kbit", "1kbit2", "1Kbit", "1kib"}) {
     CAPTURE(text);

@@ -79,18 +79,18 @@ TEST_CASE("Go style and GNU style flags are equal, before and after positionals"
 }
 
 TEST_CASE("a wrong flag is refused with a sentence that helps") {
-  CHECK(refusal({"-idd", "x"}) == "there is no flag -idd; did you mean -id?");
-  CHECK(refusal({"--heartbeet=1s"}) == "there is no flag --heartbeet; did you mean -heartbeat?");
+  CHECK(refusal({"-idd", "x"}) == "unknown flag -idd; did you mean -id?");
+  CHECK(refusal({"--heartbeet=1s"}) == "unknown flag --heartbeet; did you mean -heartbeat?");
   CHECK(refusal({"-wholly-other"}) ==
-        "there is no flag -wholly-other; if it is no flag, write -- before it");
+        "unknown flag -wholly-other; if it is not a flag, write -- before it");
   CHECK(refusal({"-id"}) == "-id needs a value");
   CHECK(refusal({"-id", "-haddr", "x"}) ==
         "-id needs a value, but -haddr follows; if that is the value, write -id=-haddr");
   CHECK(refusal({"-id", "a", "--id=b"}) == "-id is given twice");
   CHECK(refusal({"-chaos=perhaps"}) ==
-        "-chaos is on or off: \"perhaps\" is neither true nor false");
-  CHECK(refusal({"---id", "x"}) == "there is no flag ---id; did you mean -id?");
-  CHECK(refusal({"-chao"}) == "there is no flag -chao; if it is no flag, write -- before it");
+        "-chaos takes a boolean: \"perhaps\" is neither true nor false");
+  CHECK(refusal({"---id", "x"}) == "unknown flag ---id; did you mean -id?");
+  CHECK(refusal({"-chao"}) == "unknown flag -chao; if it is not a flag, write -- before it");
 }
 
 TEST_CASE("-o json is -json where that is the flag") {
@@ -105,7 +105,7 @@ TEST_CASE("-o json is -json where that is the flag") {
 
 TEST_CASE("a list that the shell has cut in two is refused") {
   CHECK(refusal({"-join", "a,", "b", "dir"}) ==
-        "-join: \"a,\" ends with a comma, and \"b\" follows; write the list without blanks");
+        "-join: \"a,\" ends with a comma, and \"b\" follows; write the list without spaces");
   CHECK(refusal({"-join=a,", "dir"}).find("ends with a comma") != std::string::npos);
   CHECK(refusal({"dir", "-join", "a,", "-id=x"}) == "");
   CHECK(refusal({"dir", "-join", "a,"}) == "");
@@ -127,7 +127,7 @@ TEST_CASE("every flag has a twin in the environment, and the flag wins") {
   CHECK(normalise(flags, {"-id", "a"}, environment).flags == Words{"--id", "a", "--chaos"});
   CHECK(normalise(flags, {"-chaos=off"}, environment).flags == Words{"--id", "env"});
   CHECK(refusal({}, environment_of({{"GRAFTD_CHAOS", "so"}})) ==
-        "GRAFTD_CHAOS is on or off: \"so\" is neither true nor false");
+        "GRAFTD_CHAOS takes a boolean: \"so\" is neither true nor false");
 }
 
 TEST_CASE("the address of a service is no flag's value") {
@@ -140,9 +140,9 @@ TEST_CASE("a complaint about a flag that nobody gave names the variable") {
   const Environment environment =
       environment_of({{"GRAFTD_HEARTBEAT", "2"}, {"GRAFTD_CHAOS_PORT", "x"}});
   CHECK(origin_of("-heartbeat: \"2\" has no unit", {}, environment) ==
-        " (GRAFTD_HEARTBEAT in the environment says so)");
+        " (set by GRAFTD_HEARTBEAT in the environment)");
   CHECK(origin_of("Could not convert: --port = x", {"delay"}, environment) ==
-        " (GRAFTD_CHAOS_PORT in the environment says so)");
+        " (set by GRAFTD_CHAOS_PORT in the environment)");
   CHECK(origin_of("-heartbeat: \"2\" has no unit", {"-heartbeat=2"}, environment).empty());
   CHECK(origin_of("-id is missing", {}, environment).empty());
   CHECK(origin_of("which fault?", {}, environment).empty());

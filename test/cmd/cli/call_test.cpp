@@ -145,15 +145,15 @@ TEST_CASE("when nobody answers, each is named with what it said") {
   CHECK(script.now.time_since_epoch() >= 3s);
   Script slow{.steps = {{failure(false), 3s}}};
   CHECK(std::get<NoAnswer>(ask(slow, Effect::write)).message ==
-        "\n  a:1: gone\n  b:2: not asked, for the time was up"
-        "\n  c:3: not asked, for the time was up");
+        "\n  a:1: gone\n  b:2: not tried before the timeout"
+        "\n  c:3: not tried before the timeout");
 }
 
 TEST_CASE("what a slow proxy has said is told, also when the time is up while it is asked again") {
   Script script{.steps = {{stranger(502)}, {stranger(502)}, {stranger(502)}, {failure(true), 3s}}};
   const std::string message = std::get<NoAnswer>(ask(script, Effect::read)).message;
   CHECK(message.starts_with(
-      "\n  a:1: no graftd node, or a proxy that reaches none; it says HTTP 502"));
+      "\n  a:1: not a graftd node, or a proxy that cannot reach one: HTTP 502"));
 }
 
 TEST_CASE("only a node's answer counts, whatever else answers") {

@@ -79,10 +79,11 @@ TEST_CASE("a setting a line, with comments, spaces and quotes") {
   CHECK(settings[1].value == "a:1,b:2");
   CHECK(settings[2].value == " x ");
   CHECK(settings[3].value.empty());
-  CHECK_THROWS_WITH_AS(read("id: node0\n"),
-                       "line 1 of x.conf: \"id: node0\" is no setting; write name = value, as in "
-                       "haddr = 0.0.0.0:11000",
-                       BadUsage);
+  CHECK_THROWS_WITH_AS(
+      read("id: node0\n"),
+      "line 1 of x.conf: \"id: node0\" is not a setting; write name = value, as in "
+      "haddr = 0.0.0.0:11000",
+      BadUsage);
 }
 
 TEST_CASE("a comment may stand behind a value, and a value may hold a #") {
@@ -118,16 +119,17 @@ TEST_CASE("a doubled setting is a mistake even where the command line decides") 
 TEST_CASE("what is wrong in a file is told with its line") {
   CHECK(refusal_of_file("\nheartbaet = 1s\n").find("line 2 of /") == 0);
   CHECK(refusal_of_file("heartbaet = 1s").ends_with("\"heartbaet\"; did you mean heartbeat?"));
-  CHECK(refusal_of_file("colour = red").find("there is no setting \"colour\"; the flags") !=
-        std::string::npos);
+  CHECK(
+      refusal_of_file("colour = red").find("unknown setting \"colour\"; settings are the flags") !=
+      std::string::npos);
   CHECK(refusal_of_file("heartbeat=1s\nheartbeat=2s").find("is given twice; line 1 of") !=
         std::string::npos);
-  CHECK(refusal_of_file("config = x").ends_with("names no other; write all into this one"));
+  CHECK(refusal_of_file("config = x").ends_with("put all settings in this file"));
   CHECK(refusal_of_file("chaos = perhaps").find("neither true nor false") != std::string::npos);
   CHECK_THROWS_WITH_AS(read_settings("/nowhere/x.conf"),
                        "-config: cannot read /nowhere/x.conf: No such file or directory",
                        BadUsage);
   CHECK_THROWS_AS(read_settings("/tmp"), BadUsage);
   CHECK(origin_in_file("-heartbeat: 1 has no unit", {{"heartbeat", "line 2 of x"}}) ==
-        " (line 2 of x says so)");
+        " (set in line 2 of x)");
 }

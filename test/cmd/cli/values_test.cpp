@@ -103,8 +103,8 @@ TEST_CASE("an address may be a port, or come from a browser") {
   CHECK(parse_host_port("-x", ":11001", 11000, "::") == HostPort{"::", 11001});
   CHECK(parse_host_port("-x", "http://a:1/", 11000) == HostPort{"a", 1});
   CHECK(parse_host_port("-x", "http://a", 11000) == HostPort{"a", 11000});
-  CHECK(refused_address("99999") == "-x: \"99999\" is no port from 1 to 65535");
-  CHECK(refused_address(":0") == "-x: \":0\" is no port from 1 to 65535");
+  CHECK(refused_address("99999") == "-x: \"99999\" is not a port from 1 to 65535");
+  CHECK(refused_address(":0") == "-x: \":0\" is not a port from 1 to 65535");
   CHECK(refused_address("ftp://a").find("URL") != std::string::npos);
   CHECK(refused_address(":").find("has no host") != std::string::npos);
 }
@@ -125,7 +125,7 @@ TEST_CASE("a list of addresses is read as people write it") {
   // Somebody may be missing there: "$A,$B".
   for (const char* text : {"", " ", ",", ",a", "a,,b", "a,;b"}) {
     CAPTURE(text);
-    CHECK(refused_address(text).find("lacks an address") != std::string::npos);
+    CHECK(refused_address(text).find("has an empty address") != std::string::npos);
   }
 }
 

@@ -26,10 +26,10 @@ std::string misspelt(const std::string& program, const Words& names, const Words
 
 TEST_CASE("a variable that nothing reads is told of with the name that was meant") {
   CHECK(misspelt("node", {"GRAFTD_HADR"}) ==
-        "GRAFTD_HADR is set, and nothing reads it: its name is GRAFTD_HADDR");
-  CHECK(misspelt("client", {"GRAFTD_ENDPOINT"}).ends_with("GRAFTD_ENDPOINTS"));
-  CHECK(misspelt("client", {"GRAFTD_LOCL"}).ends_with("GRAFTD_LOCAL"));
-  CHECK(misspelt("chaos", {"GRAFTD_CHAOS_DRYRUN"}).ends_with("GRAFTD_CHAOS_DRY_RUN"));
+        "GRAFTD_HADR is set but not recognized; did you mean GRAFTD_HADDR?");
+  CHECK(misspelt("client", {"GRAFTD_ENDPOINT"}).ends_with("GRAFTD_ENDPOINTS?"));
+  CHECK(misspelt("client", {"GRAFTD_LOCL"}).ends_with("GRAFTD_LOCAL?"));
+  CHECK(misspelt("chaos", {"GRAFTD_CHAOS_DRYRUN"}).ends_with("GRAFTD_CHAOS_DRY_RUN?"));
 }
 
 TEST_CASE("what belongs to another program, or changes nothing, is left alone") {

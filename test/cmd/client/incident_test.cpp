@@ -20,9 +20,9 @@ std::string line_of(const std::string& story, const std::string& node = "node0")
 
 TEST_CASE("the newest incident is told in vizor's words") {
   const std::string story = R"({"members":["node0","node1"],"incidents":[
-      {"from":1700000000000000,"head":[{"t":"node0","ids":["node0/1/5"]}," stopped. ",
+      {"from":1700000000000000,"title":[{"t":"node0","ids":["node0/1/5"]}," stopped. ",
        {"t":"node1"}," took over after 36\u00a0ms."]},
-      {"from":1600000000000000,"head":["node0 founded the cluster."]}]})";
+      {"from":1600000000000000,"title":["node0 founded the cluster."]}]})";
   CHECK(line_of(story) == "node0 stopped. node1 took over after 36\u00a0ms.");
   CHECK(read_incident(boost::json::parse(story), "node1")->at_us == 1'700'000'000'000'000);
   CHECK(line_of(story, "node7") == "nothing");
@@ -34,13 +34,13 @@ TEST_CASE("what is no story tells nothing, and no terminal is commanded") {
                            "{}",
                            R"({"members":["node0"],"incidents":[]})",
                            R"({"members":["node0"],"incidents":[7]})",
-                           R"({"members":["node0"],"incidents":[{"head":{}}]})",
-                           R"({"members":["node0"],"incidents":[{"head":[7,[],{}]}]})",
-                           R"({"members":7,"incidents":[{"head":["It stopped."]}]})"}) {
+                           R"({"members":["node0"],"incidents":[{"title":{}}]})",
+                           R"({"members":["node0"],"incidents":[{"title":[7,[],{}]}]})",
+                           R"({"members":7,"incidents":[{"title":["It stopped."]}]})"}) {
     CAPTURE(text);
     CHECK(line_of(text) == "nothing");
   }
-  CHECK(line_of(R"({"members":["node0"],"incidents":[{"head":["a\u001b[2Jb\n"]}]})") == "a [2Jb ");
+  CHECK(line_of(R"({"members":["node0"],"incidents":[{"title":["a\u001b[2Jb\n"]}]})") == "a [2Jb ");
 }
 
 TEST_CASE("the day is told when it is not today") {

@@ -40,17 +40,17 @@ TEST_CASE("endpoints are a list, with or without http:// and port") {
 }
 
 TEST_CASE("wrong flags are refused with a sentence") {
-  CHECK(refusal({"-endpoints", "a,,b"}).starts_with("-endpoints: \"a,,b\" lacks an address"));
+  CHECK(refusal({"-endpoints", "a,,b"}).starts_with("-endpoints: \"a,,b\" has an empty address"));
   CHECK(refusal({"-timeout", "5"}).starts_with("-timeout: \"5\" has no unit"));
   CHECK(refusal({"-timeout", "1ms"}) == "-timeout: 1ms is not between 10ms and 1h");
-  CHECK(refusal({"-o", "xml"}) == "-o: \"xml\" is none of text, json, raw");
+  CHECK(refusal({"-o", "xml"}) == "-o: \"xml\" is not one of text, json, raw");
 }
 
-TEST_CASE("a flag that means nothing to a verb is a mistake, and its help has only its own") {
+TEST_CASE("a flag that does not apply to a verb is a mistake, and its help has only its own") {
   CHECK(refusal({"put", "a", "-local"}) == "");  // the value
-  CHECK(refusal({"-local", "put", "a", "b"}) == "-local means nothing to put");
-  CHECK(refusal({"rm", "a", "-cluster"}) == "-cluster means nothing to del");
-  CHECK(refusal({"members", "-vizor=http://a:1"}) == "-vizor means nothing to members");
+  CHECK(refusal({"-local", "put", "a", "b"}) == "-local does not apply to put");
+  CHECK(refusal({"rm", "a", "-cluster"}) == "-cluster does not apply to del");
+  CHECK(refusal({"members", "-vizor=http://a:1"}) == "-vizor does not apply to members");
   CHECK(refusal({"get", "a", "-local", "-vizor=http://a:1", "-w"}) == "");
   const std::string put = help_text(client_manual(), {"put"});
   for (const char* flag : {"\n  -local", "\n  -cluster", "\n  -w", "\n  -keys"}) {
@@ -63,8 +63,8 @@ TEST_CASE("a flag that means nothing to a verb is a mistake, and its help has on
 }
 
 TEST_CASE("a flag that others mean otherwise is told of alone") {
-  CHECK(refusal({"get", "a", "-w", "json"}).starts_with("-w looks again and again"));
-  CHECK(refusal({"-h", "a", "-p", "1", "get", "a"}).starts_with("-h asks for help"));
+  CHECK(refusal({"get", "a", "-w", "json"}).starts_with("-w repeats the command"));
+  CHECK(refusal({"-h", "a", "-p", "1", "get", "a"}).starts_with("-h requests help"));
 }
 
 }  // namespace

@@ -37,10 +37,11 @@ TEST_CASE("who founds a node among files of others is asked whether that is mean
   std::filesystem::create_directory(folder.path + "/lost+found");
   CHECK(foreign_files_sentence(folder.path).empty());
   folder.add("b.txt");
-  CHECK(foreign_files_sentence(folder.path) ==
-        folder.path +
-            " holds no node yet, but other files: b.txt; is it the right directory? The "
-            "node leaves them as they are");
+  CHECK(
+      foreign_files_sentence(folder.path) ==
+      folder.path +
+          " has no node data yet, but contains other files: b.txt; is it the right directory? The "
+          "node will not modify them");
   for (const char* name : {"e", "a.txt", "d", "c"}) {
     folder.add(name);
   }
@@ -69,7 +70,8 @@ TEST_CASE("a directory passes only when the node would start with it") {
   options.data_directory = folder.path + "/y";
   options.core.disk_reserve = 0;
   make_node(options.data_directory, "y");
-  CHECK(first_of(check_directory(options)).sentence == options.data_directory + " holds a node");
+  CHECK(first_of(check_directory(options)).sentence ==
+        options.data_directory + " contains a node's data");
   options.id = {"x"};
   CHECK(first_of(check_directory(options)).grade == Grade::error);
   CHECK(first_of(check_directory(options)).sentence.find("holds y, not x") != std::string::npos);

@@ -72,7 +72,7 @@ TEST_CASE("a node stays on loopback unless the network is trusted") {
   for (const std::string flag : {"-haddr", "-raddr", "-join", "-peers"}) {
     for (const std::string address : {"10.0.0.1:1", "[fd00::1]:1", "kv1:1", "127.example:1"}) {
       const Words words = {"-id", "a", flag, address, "d"};
-      CHECK(refusal(words).starts_with(flag + ": " + address + " is no loopback address"));
+      CHECK(refusal(words).starts_with(flag + ": " + address + " is not a loopback address"));
       CHECK(refusal(words, {{"GRAFTD_INSECURE", "true"}}) == "");
     }
     for (const char* address : {"127.0.0.2:1", "[::1]:1", "localhost:1"}) {
@@ -126,7 +126,8 @@ TEST_CASE("events are recorded when somebody is told") {
 TEST_CASE("what is told on standard error, and how") {
   CHECK(read(with({})).log_format == LogFormat::text);
   CHECK(read(with({"-log-format=json"})).log_format == LogFormat::json);
-  CHECK(refusal(with({"-log-format", "xml"})).find("is none of text, json") != std::string::npos);
+  CHECK(refusal(with({"-log-format", "xml"})).find("is not one of text, json") !=
+        std::string::npos);
 }
 
 TEST_CASE("the seed's variables count, flags count more") {
@@ -153,10 +154,10 @@ TEST_CASE("the seed's variables count, flags count more") {
 
 TEST_CASE("limits are flags") {
   CHECK(read(with({"-value-bytes-max", "17"})).core.value_bytes_max == 17);
-  CHECK(refusal(with({"-pairs-max", "0"})) ==
-        "-pairs-max: \"0\" is not a number between 1 and 100000");
-  CHECK(refusal(with({"-pairs-max", "100001"})) != "");
-  CHECK(refusal(with({"-pairs-max", "1e3"})) != "");
+  CHECK(refusal(with({"-txn-ops-max", "0"})) ==
+        "-txn-ops-max: \"0\" is not a number between 1 and 100000");
+  CHECK(refusal(with({"-txn-ops-max", "100001"})) != "");
+  CHECK(refusal(with({"-txn-ops-max", "1e3"})) != "");
 }
 
 TEST_CASE("browsers may use the names that are given") {
@@ -184,30 +185,33 @@ TEST_CASE("a wrong command line gets one sentence that says what to do") {
   const std::vector<std::pair<Words, std::string>> rows = {
       {{"data"}, "-id is missing"},
       {{"-id", "", "data"}, "-id is missing"},
-      {{"-id", "a b", "data"}, "-id: \"a b\" is no name"},
-      {{"-id", "a/b", "data"}, "-id: \"a/b\" is no name"},
+      {{"-id", "a b", "data"}, "-id: \"a b\" is not a valid name"},
+      {{"-id", "a/b", "data"}, "-id: \"a/b\" is not a valid name"},
       {{"-id", std::string(65, 'a'), "data"}, "-id: the name has 65 characters"},
-      {{"-id", "a"}, "<data-dir> is missing"},
-      {{"-id", "a", ""}, "<data-dir> is missing"},
-      {{"-id", "a", "d", "e"}, "one <data-dir> is expected, but \"e\" follows \"d\""},
+      {{"-id", "a"}, "DATA-DIR is missing"},
+      {{"-id", "a", ""}, "DATA-DIR is missing"},
+      {{"-id", "a", "d", "e"}, "expected one DATA-DIR, but \"e\" follows \"d\""},
       {with({"-haddr", "x:y"}), "-haddr: \"x:y\""},
-      {{"-id", "a", "-raddr", "0.0.0.0:12000", "d"}, "-raddr: 0.0.0.0:12000 tells peers nothing"},
+      {{"-id", "a", "-raddr", "0.0.0.0:12000", "d"}, "-raddr: 0.0.0.0:12000 cannot be advertised"},
       {with({"-haddr", "127.0.0.1:12000"}), "-haddr and -raddr both use port 12000"},
-      {with({"-trace", "all"}), "-trace: \"all\" is none of off, core, full"},
-      {with({"-preset", "fast"}), "-preset: \"fast\" is none of normal, slow-motion"},
-      {with({"-log-level", "loud"}), "-log-level: \"loud\" is none of trace, debug"},
+      {with({"-trace", "all"}), "-trace: \"all\" is not one of off, core, full"},
+      {with({"-preset", "fast"}), "-preset: \"fast\" is not one of normal, slow-motion"},
+      {with({"-log-level", "loud"}), "-log-level: \"loud\" is not one of trace, debug"},
       {with({"-heartbeat", "100"}),
        "-heartbeat: \"100\" has no unit; write 100ms for milliseconds"},
       {with({"-heartbeat", "0"}), "-heartbeat: 0 is not between 1ms and 1h"},
       {with({"-election-timeout", "299ms"}),
        "-election-timeout 299ms is less than three times -heartbeat 100ms"},
-      {with({"-vizor", "localhost:8090"}), "-vizor: \"localhost:8090\" is no address"},
+      {with({"-vizor", "localhost:8090"}), "-vizor: \"localhost:8090\" is not a valid URL"},
       {with({"-log-bytes-max", "1GB"}),
-       "-log-bytes-max: \"1GB\" has a unit that is none here; "
+       "-log-bytes-max: \"1GB\" has an unsupported unit; "
        "write 1GiB"},
       {with({"-disk-reserve", "64 m"}),
-       "-disk-reserve: \"64 m\" has a unit that is none here; write 64MiB"},
-      {with({"-pairs-max", "1k"}), "-pairs-max: \"1k\" is not a number"},
+       "-disk-reserve: \"64 m\" has an unsupported unit; write 64MiB"},
+      {with({"-disk-reserve", "9000GiB"}),
+       "-disk-reserve: \"9000GiB\" is not a valid size; use a whole number with KiB, MiB or GiB, "
+       "from 1KiB to 1024GiB"},
+      {with({"-txn-ops-max", "1k"}), "-txn-ops-max: \"1k\" is not a number"},
       {with({"-vizor", "http://127.0.0.1:99999"}), "-vizor: \"http://127.0.0.1:99999\""},
   };
   for (const auto& [arguments, sentence] : rows) {

@@ -25,7 +25,7 @@ TEST_CASE("a page has the sections that readers expect, and no request by accide
                            ".SS put KEY\nWrite a key.\n",
                            "\n\\&.5 is a value, and so is \\fBa\\eb\\fR.\n",
                            "\n\\&'b'\n",
-                           "Also called set.\n",
+                           "Aliases: set.\n",
                            ".SH OPTIONS\n.TP\n\\fB\\-o\\fR \\fItext|json\\fR\nhow\n",
                            ".SH EXIT CODES\n0 done.\n",
                            ".SH SEE ALSO\n.BR graftd (1)\n"}) {

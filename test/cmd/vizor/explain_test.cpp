@@ -61,8 +61,8 @@ TEST_CASE("explain prints one object a line and incident, and nothing without on
 TEST_CASE("explain says what it read, and what would help") {
   const Scratch scratch;
   const std::string text = explained({log_of(scratch, false)});
-  CHECK(has(text, "1 file of etcd, 3 lines, of node0, from 2026-12-18T21:17:00.000Z"));
-  CHECK(has(text, "The logs of bb and cc would help"));
+  CHECK(has(text, "1 file of etcd, 3 lines, written by node0, from 2026-12-18T21:17:00.000Z"));
+  CHECK(has(text, "Missing logs of bb and cc"));
   CHECK(has(text, "No incident"));
   CHECK(has(explained({"-help"}), "Usage: graftd vizor explain"));
 }
@@ -74,13 +74,13 @@ TEST_CASE("explain says what is wrong with a file") {
   CHECK_THROWS_AS(explain_logs({}, out), BadUsage);
   CHECK_THROWS_AS(explain_logs({"-o", "xml", log_of(scratch, true)}, out), BadUsage);
   CHECK_THROWS_WITH_AS(explain_logs({scratch / ""}, out),
-                       doctest::Contains("is a directory; give the log files in it"),
+                       doctest::Contains("is a directory; pass the log files in it"),
                        std::runtime_error);
   CHECK_THROWS_WITH_AS(explain_logs({scratch / "missing"}, out),
                        doctest::Contains("cannot read"),
                        std::runtime_error);
   CHECK_THROWS_WITH_AS(explain_logs({scratch / "noise"}, out),
-                       doctest::Contains("is of a log that is known here"),
+                       doctest::Contains("no recognized log lines in"),
                        std::runtime_error);
 }
 

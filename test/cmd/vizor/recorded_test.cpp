@@ -67,8 +67,8 @@ TEST_CASE("compare says which file it cannot use") {
   CHECK_THROWS_AS(compared({two}), BadUsage);
   CHECK_THROWS_AS(compared({two, two, two}), BadUsage);
   CHECK_THROWS_WITH_AS(compared({two, empty}),
-                       ("there is no event in " + empty +
-                        "; vizor compare reads lines as `graftd node -events FILE` writes them")
+                       ("no events found in " + empty +
+                        "; vizor compare expects the output of `graftd node -events FILE`")
                            .c_str(),
                        std::runtime_error);
   CHECK_THROWS_WITH_AS(

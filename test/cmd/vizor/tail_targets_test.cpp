@@ -40,10 +40,10 @@ TEST_CASE("two files that would be one node are refused, and how to name them is
         "-tail: /a/consul.log and /b/consul.log would both be node \"consul\"; name them: -tail "
         "n1=/a/consul.log -tail n2=/b/consul.log");
   CHECK(refusal_of({"a=-", "b=-"}) == "-tail: - is given twice");
-  CHECK(refusal_of({"n1="}) == "-tail: \"n1=\" lacks a part; give NODE=FILE, or only FILE");
-  CHECK(refusal_of({""}) == "-tail: give a file, or - for the standard input");
+  CHECK(refusal_of({"n1="}) == "-tail: \"n1=\" is incomplete; use NODE=FILE or FILE");
+  CHECK(refusal_of({""}) == "-tail: specify a file, or - for standard input");
   CHECK(refusal_of(std::vector<std::string>(65, "x")) ==
-        "-tail: vizor follows 64 files, and no more");
+        "-tail: vizor can follow at most 64 files");
 }
 
 TEST_CASE("-tail is given to serve, as often as there are files") {
@@ -53,6 +53,6 @@ TEST_CASE("-tail is given to serve, as often as there are files") {
   CHECK(parsed({"serve", "-tail", "a.log", "-tail=b.log"}).options.tails.size() == 2);
   CHECK(parsed({"-tail", "-"}).options.tails.at(0).path == "-");
   CHECK_THROWS_WITH_AS(parsed({"replay", "run.ndjson", "-tail", "a.log"}),
-                       "-tail: a recorded run stands still; follow files with vizor serve",
+                       "-tail: cannot be used with replay; follow files with vizor serve",
                        BadUsage);
 }

@@ -61,9 +61,9 @@ TEST_CASE("no byte of a backup can change, and none can be missing, without bein
     CHECK(!read(damaged, 512).empty());
     CHECK(!read(whole.substr(0, at), 512).empty());
   }
-  CHECK(read(whole + "x", 512) == "something follows behind the end");
+  CHECK(read(whole + "x", 512) == "unexpected data after the end of the backup");
   CHECK(read(whole + std::string(300, '\0'), 512).empty());
-  CHECK(read("PK\x03\x04", 512) == "this is no backup of graftd");
+  CHECK(read("PK\x03\x04", 512) == "not a graftd backup");
 }
 
 TEST_CASE("a part that is missing in the middle is noticed") {
@@ -71,5 +71,5 @@ TEST_CASE("a part that is missing in the middle is noticed") {
   std::string bytes = writer.begin(head);
   writer.add(some);  // lost
   bytes += writer.add(more) + writer.end();
-  CHECK(read(bytes, 512) == "a part does not match its checksum");
+  CHECK(read(bytes, 512) == "a chunk does not match its checksum");
 }

@@ -95,7 +95,8 @@ TEST_CASE("a sequence number with another write is refused, and the first one st
   CHECK(bench.fresh("a", 1));
   const Sessions::Verdict other = bench.take("a", 1, "other");
   REQUIRE(std::holds_alternative<Sessions::Denied>(other));
-  CHECK(std::get<Sessions::Denied>(other).message.find("a:1 was used for another write") == 0);
+  CHECK(std::get<Sessions::Denied>(other).message.find(
+            "a:1 was already used for a different write") == 0);
   const Sessions::Verdict del = bench.sessions.take({9}, {{"a", 1}, bench.stamp, Delete{"k"}});
   CHECK(std::holds_alternative<Sessions::Denied>(del));
   bench.last = {9};

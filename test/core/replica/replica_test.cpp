@@ -98,9 +98,9 @@ TEST_CASE("M7: a server that never answers stays a learner and the quorum as it 
   CHECK(std::holds_alternative<Applied>(put.answers[0].outcome));
   const Effects late = server.step(after(std::chrono::seconds(9)), Tick{});
   REQUIRE(late.answers.size() == 1);
-  // It is a member now, and will be counted when it comes: that is no refusal.
+  // It is now a member, and will be counted when it comes: that is no refusal.
   CHECK(
-      std::get<Unknown>(late.answers[0].outcome).message.starts_with("server n1 is a member now"));
+      std::get<Unknown>(late.answers[0].outcome).message.starts_with("server n1 is now a member"));
   CHECK(server.replica().configuration().voters().size() == 1);
 }
 

@@ -70,7 +70,7 @@ test("U5: frames of a page that is live at 5,000 events a second, after a millio
       await slowDown(page, 1);
       const { journal } = await until("settle", async () => {
         const status = await vizor.ask("/api/status");
-        return status.unsettled === 0 && status.journal.next >= idle + lines.length && status;
+        return status.reorder_buffer === 0 && status.journal.next >= idle + lines.length && status;
       });
       const newest = `event ${journal.next.toLocaleString("en")} of `;
       await until(`show ${newest}`, async () =>

@@ -47,7 +47,7 @@ test("a cluster that only logs is shown at every moment", { skip: UNBUILT }, asy
   const { page } = tab;
   try {
     await until("tell of the end", async () =>
-      (await verdictOf(page)).startsWith("No writes go through. 1 of 2 nodes is down"));
+      (await verdictOf(page)).startsWith("Writes are unavailable. 1 of 2 nodes is down"));
     // What was said of others is there as well, and names that differ at their ends do.
     const rows = await rowsOf(page);
     assert.equal(rows.length, SAID.length + 3);

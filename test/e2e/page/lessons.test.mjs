@@ -49,7 +49,7 @@ test("a lesson: do it, see what follows, answer, and go on to the next", { skip 
     await page.click("text=Stop the leader");
     await until("show all that follows", async () => (await seen(page)) === 3);
     await page.click("text=One: its own.");
-    await says(page, "vizor-learn", /Not so\. Then two nodes could win/);
+    await says(page, "vizor-learn", /Not quite\. Then two nodes could win/);
     assert.equal(await page.isVisible("text=Next: A write"), false);
     await page.click(".replies >> text=Two.");
     await says(page, "vizor-learn", /Right\. Two of three are a majority/);
@@ -62,7 +62,7 @@ test("a lesson: do it, see what follows, answer, and go on to the next", { skip 
     await says(page, "vizor-learn h3", /A write/);
     // What was understood stays so, and the page opens where one left off.
     await page.reload();
-    await says(page, ".course", /An election \(understood\)/);
+    await says(page, ".course", /An election \(completed\)/);
     await says(page, "vizor-learn h3", /A write/);
   });
 });

@@ -48,7 +48,7 @@ export class LiveEvents {
   settled() {
     return until("settle", async () => {
       const status = await this.#vizor.ask("/api/status");
-      return status.unsettled === 0 && status.journal.next >= this.sent && status;
+      return status.reorder_buffer === 0 && status.journal.next >= this.sent && status;
     });
   }
 }

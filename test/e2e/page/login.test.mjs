@@ -30,7 +30,7 @@ test("a token opens the page, until the logout or its own end", { skip: UNBUILT 
   const folder = await temporaryDirectory();
   const file = join(folder.path, "tokens");
   const token = (right) => String(execFileSync(PROGRAM, ["vizor", "token", file, "ada", right]));
-  const secret = token("look").trim();
+  const secret = token("view").trim();
   const vizor = await Vizor.start(["serve", "-tokens", file]);
   const proxy = await proxyTo(vizor.port);
   const browser = await openBrowser({ viewport: { width: 900, height: 600 } });
@@ -42,7 +42,7 @@ test("a token opens the page, until the logout or its own end", { skip: UNBUILT 
     };
     await page.goto(`http://127.0.0.1:${proxy.address().port}/graftd/`);
     await logIn("wrong");
-    await page.getByText("That is no token for this page.").waitFor();
+    await page.getByText("This token is not valid for the web UI.").waitFor();
     await page.screenshot({ path: join(ARTEFACTS, "login.png") });
     assert.deepEqual(await axeFindings(page), []);
     await logIn(secret);

@@ -50,7 +50,7 @@ test("a state without events changes the nodes too", async () => {
     await until("mark the silent node", async () =>
       (await page.getAttribute('[data-node="node1"]', "data-alive")) === "silent");
     await says(page, "#faults", /node1 is cut off/);
-    await says(page, "#violations", /rule broken: election safety node0 and/);
+    await says(page, "#violations", /invariant violated: election safety node0 and/);
     await says(page, "#counters", /malformed 2/);
   });
 });
@@ -144,7 +144,7 @@ test("pausing keeps the view still, counts what is new and loses nothing", async
       (await page.textContent("#follow")) === `${events.length} new · follow live`);
     assert.equal(await verdictOf(page), before);
     assert.equal((await newestRow(page)).n, shown.n);
-    await says(page, "#pause-note", /^paused at .*; by now: node0 leads/);
+    await says(page, "#pause-note", /^paused at .*; now: node0 leads/);
     await page.keyboard.press("l");
     await until("follow again", async () => (await verdictOf(page)) === state.verdict.text);
     assert.equal((await newestRow(page)).n, vizor.events.length - 1);
@@ -223,7 +223,7 @@ test("the filter shows what it says, is in the address, and names a mistake", as
     await says(page, "#filter-error", /“nodes” is not a field/);
     assert.equal((await rowsOf(page)).length, rows.length);
     await setFilter(page, "key:absent");
-    assert.match(await page.innerText(".nothing"), /No event passes this filter/);
+    assert.match(await page.innerText(".nothing"), /No events match this filter/);
     await setFilter(page, "key:k3");
     assert.ok((await rowsOf(page)).every((row) => /k3/.test(row.text)));
     const again = await tabOn(`${url}#f=type%3Avote&view=flat`);
@@ -255,7 +255,7 @@ test("a lost vizor is said, what is loaded stays usable, and the page resumes", 
     const last = vizor.events.length - 1;
     await vizor.stop();
     await until("say that it is disconnected", async () =>
-      /^Not connected since \d\d:\d\d:\d\d\. Trying again\.$/
+      /^Not connected since \d\d:\d\d:\d\d\. Retrying\.$/
         .test(await page.textContent("#banner-text")));
     await says(page, "#connection", /DISCONNECTED/);
     assert.equal(await leaderOf(page), "node0");
@@ -307,9 +307,9 @@ test("folded and lost events leave marks, and a fold opens", async () => {
     const [events] = story.take();
     const from = vizor.events.length;
     vizor.skip(events, { commit: 12, apply: 12 });
-    await until("show the fold", async () => /are folded here/.test((await newestRow(page)).text));
+    await until("show the fold", async () => /events collapsed/.test((await newestRow(page)).text));
     const fold = await newestRow(page);
-    assert.match(fold.text, new RegExp(`^${events.length} events are folded here.*commit 12`));
+    assert.match(fold.text, new RegExp(`^${events.length} events collapsed.*commit 12`));
     assert.ok((await page.getAttribute(`[data-n="${from - 1}"]`, "class")).includes("torn"));
     await setFilter(page, "");
     await says(page, "#events-summary", new RegExp(`^${from + 1} of ${from + 1}`));

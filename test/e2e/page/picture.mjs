@@ -14,7 +14,7 @@ import { setFont } from "./texts.mjs";
 // with two dots a pixel.
 const LOOK = { viewport: { width: 1140, height: 900 }, deviceScaleFactor: 1.6 };
 const BELOW = 16;
-const TOLD = / took over after[^]*(Writes waited|No write could be confirmed)/;
+const TOLD = / took over after[^]*(Writes waited|Writes were unavailable)/;
 const TOLD_BY_CLIENTS = / took over after[^]*Writes waited/;
 
 function incidentOf(page) {

@@ -42,7 +42,7 @@ async function replayed(run, compared = "") {
     await waitForLeader(tab.page);
     const { journal } = await vizor.ask("/api/status");
     await until("load the end", async () => (await cursorOf(tab.page)) === journal.next - 1);
-    assert.match(await tab.page.innerText("#source"), /a recorded run/);
+    assert.match(await tab.page.innerText("#source"), /a recording/);
     await run({ page: tab.page, vizor });
     assert.deepEqual(await tab.misdeeds(), []);
   } finally {
@@ -66,7 +66,7 @@ test("a text is found in the whole record, forwards and backwards", { skip }, as
     await page.keyboard.press("Shift+Enter");
     await goTo(page, numbers.at(-1));
     await until("say that it began again", async () =>
-      /“"to":"LEADER"”: from the end again/.test(await page.textContent("#banner")));
+      /“"to":"LEADER"”: search wrapped to the end/.test(await page.textContent("#banner")));
     await page.keyboard.press("Escape");
     for (const n of numbers.slice(0, 2)) {
       await page.keyboard.press("n");
@@ -138,7 +138,7 @@ test("no page commands a vizor that was not told to let it", { skip }, async () 
     assert.equal(await page.isHidden("vizor-chaos"), true);
     const answer = await fetch(`${vizor.url}api/command`, { method: "POST", body: "{}" });
     assert.equal(answer.status, 403);
-    assert.match((await answer.json()).error.message, /start it with -allow-chaos/);
+    assert.match((await answer.json()).error.message, /start vizor with -allow-chaos/);
   });
 });
 
@@ -196,7 +196,7 @@ test("the page writes a key and pauses, cuts off and kills a node", { skip }, as
     await page.screenshot({ path: join(ARTEFACTS, "chaos.png") });
 
     await page.click('[data-do="cut"]');
-    await hears(page, /^cut takes the name of another node as peer$/);
+    await hears(page, /^cut requires the name of another node as peer$/);
     const ended = once(node, "exit");
     await page.click('[data-do="kill"]');
     await hears(page, new RegExp(`^\\$ graftd chaos kill -on node:127.0.0.1:${http}\nkilled node`));

@@ -57,11 +57,11 @@ export async function newestRow(page) {
 }
 
 const CHECKS = [
-  { name: "election_safety", title: "Election safety", verdict: "holds", count: 3, witnesses: [] },
+  { name: "election_safety", title: "Election safety", verdict: "holds", count: 3, evidence: [] },
   { name: "log_matching", title: "Log matching", verdict: "violated", count: 78, upto: 18,
-    witnesses: ["node0/1/1051"] },
+    evidence: ["node0/1/1051"] },
   { name: "commit_quorum", title: "Commit quorum", verdict: "unknown", count: 12,
-    missing: "112 events of node3", witnesses: [] },
+    missing: "112 events of node3", evidence: [] },
 ];
 
 // A vizor that has the recorded run, and a tab on it.

@@ -19,7 +19,7 @@ const LONG = ["etcd-a.eu-central-1.example.com", "etcd-b.eu-central-1.example.co
   "etcd-c.eu-central-1.example.com"];
 const headline = async (page) => (await page.innerText("#headline")).replace(/\s/g, " ");
 const CHECKS = Array.from({ length: 17 }, (_, at) => ({ name: `rule${at}`, title: `Rule ${at}`,
-  verdict: "holds", count: 3, witnesses: [] }));
+  verdict: "holds", count: 3, evidence: [] }));
 
 // A vizor with a story, a tab on it, and the check that the tab did nothing it must not.
 async function told(story, run, options = {}) {
@@ -110,13 +110,13 @@ test("the page says who leads, and who does after a kill, without the expert's v
   await told(idle, async ({ vizor, page }) => {
     assert.equal(await headline(page), "All is well. node1 leads.");
     assert.equal(await page.getAttribute("#headline", "data-leader"), "node1");
-    await says(page, "vizor-closer", /89,000 so far[^]*all 17 rules hold/);
-    const { now, reign, incidents: [newest] } = killed;
-    vizor.tell({ now, reign, incidents: [{ ...newest, from: idle.now.at, id: "new" }] });
+    await says(page, "vizor-closer", /89,000 so far[^]*all 17 invariants hold/);
+    const { now, leaders, incidents: [newest] } = killed;
+    vizor.tell({ now, leaders, incidents: [{ ...newest, from: idle.now.at, id: "new" }] });
     await until("tell of the kill", async () =>
       (await headline(page)) === "node0 is down. node2 leads.");
     assert.equal(await page.title(), "node0 is down. node2 leads. · graftd vizor");
-    await says(page, ".open-incident", /Still going on[^]*node0 stopped. node2 took over after 36/);
+    await says(page, ".open-incident", /Ongoing[^]*node0 stopped. node2 took over after 36/);
     await until("tell screen readers", async () =>
       (await page.textContent("#announcer")) === "node0 is down. node2 leads.");
     assert.equal(await page.getAttribute(".is-leader", "data-member"), "node2");
@@ -133,7 +133,7 @@ test("a row takes the page to its moment, and back to now", async () => {
     await says(page, ".open-incident h3", /node0 stopped\. node2 took over after 36.ms\./);
     await page.click('[data-row="2"]');
     await until("go there", async () => (await headline(page)) === "node2 leads term 3.");
-    assert.match(await page.innerText("#source"), /You see 21:25:45\.50\s+Back to now/);
+    assert.match(await page.innerText("#source"), /Viewing 21:25:45\.50\s+Back to now/);
     assert.equal(await page.getAttribute(".is-leader", "data-member"), "node2");
     await until("have it in the address", () => /row=2/.test(page.url()));
     const { hash } = new URL(page.url());
@@ -175,9 +175,9 @@ test("what a sentence says leads to its event, and the story is one step back", 
   const events = recordedEvents();
   const proof = events.find((one) => one.type === "role.change" && one.d.to === "leader");
   const [incident] = idle.incidents;
-  const rows = incident.rows.map((row) => ({ ...row, at: proof.at,
+  const steps = incident.steps.map((row) => ({ ...row, at: proof.at,
     text: [{ t: "the proof", ids: [`${proof.node}/${proof.inc}/${proof.seq}`] }, " of it."] }));
-  const story = { ...idle, incidents: [{ ...incident, from: proof.at, to: proof.at, rows }] };
+  const story = { ...idle, incidents: [{ ...incident, from: proof.at, to: proof.at, steps }] };
   await told(story, async ({ vizor, page }) => {
     assert.ok(!vizor.requests.includes("/expert.js"));
     await page.click('.stop a:text-is("the proof")');
@@ -202,7 +202,7 @@ test("a vizor that is gone is said, and its story stays, also for a page that co
     assert.match(await next.page.innerText("#source"), /connecting/);
     await next.page.close();
     await vizor.stop();
-    await says(page, "#banner", /Not connected since \d\d:\d\d:\d\d\. Trying again\./);
+    await says(page, "#banner", /Not connected since \d\d:\d\d:\d\d\. Retrying\./);
     assert.equal(await headline(page), "All is well. node1 leads.");
     vizor.mute = false;
     vizor.story = killed;
@@ -247,11 +247,11 @@ test("logs of other programs are read by vizor, and told as what was", async () 
     await until("tell of them", async () =>
       (await headline(page)) === "No writes for 5.6 s. Then node1 led.");
     assert.equal(await page.innerText("#source"), "3 files of etcd 3.4.23");
-    await says(page, "vizor-closer", /What was read[^]*2 lines were not understood\./);
+    await says(page, "vizor-closer", /Input summary[^]*2 lines were not understood\./);
     assert.deepEqual(await page.evaluate(unreadableTexts), []);
     assert.deepEqual(await axeFindings(page), []);
-    assert.doesNotMatch(await page.innerText("#story"), / ago|Still going on|likely\s+Likely/);
-    await says(page, "vizor-closer", /1 of 2 rules hold, the others are not known/);
+    assert.doesNotMatch(await page.innerText("#story"), / ago|Ongoing|likely\s+Likely/);
+    await says(page, "vizor-closer", /1 of 2 invariants hold, the rest unknown/);
     await page.click('[data-row="1"]');
     await says(page, "#source", /To the end/);
     await page.click('[data-closer="events"]');
@@ -275,10 +275,10 @@ test("recorded events are opened without help", async () => {
 test("hostile text in the story is text", async () => {
   const [incident] = killed.incidents;
   const incidents = HOSTILE.slice(0, 60).map((text, at) => ({ ...incident, id: `${text}${at}`,
-    from: incident.from - at, head: [text], cost: [{ t: text, ids: [text] }],
-    rows: [{ ...incident.rows[0], text: [{ t: text, ids: [text], term: 3 }], why: [text] }] }));
+    from: incident.from - at, title: [text], impact: [{ t: text, ids: [text] }],
+    steps: [{ ...incident.steps[0], text: [{ t: text, ids: [text], term: 3 }], why: [text] }] }));
   const story = { ...killed, members: HOSTILE.slice(0, 3), incidents,
-    now: { ...killed.now, head: [[HOSTILE[0]], [HOSTILE[1]]], facts: HOSTILE.slice(0, 9) } };
+    now: { ...killed.now, title: [[HOSTILE[0]], [HOSTILE[1]]], facts: HOSTILE.slice(0, 9) } };
   await told(killed, async ({ vizor, page }) => {
     const elements = () => page.evaluate(() => [document.querySelectorAll("script, img, iframe, math, " +
       "base, style, object, animate").length, globalThis.__harmed ?? 0]);

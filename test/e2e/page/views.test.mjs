@@ -15,7 +15,7 @@ test("a link reopens the moment in every view", async () => {
   await recorded(async ({ page }) => {
     await until("go to the event", async () =>
       /event 2,421 of/.test(await page.textContent("#scrub-text")));
-    await says(page, "vizor-inspector", /node0 removes its entries 15 to 17/);
+    await says(page, "vizor-inspector", /node0 truncates entries 15 to 17/);
     await says(page, "#verdict-text", /^node1 leads term 3 · 5 of 5 up · 18 committed/);
     const rows = page.locator("vizor-grid tbody tr");
     await until("show the logs of then", async () =>
@@ -67,7 +67,7 @@ test("a file that is exported is opened by dropping it", async () => {
     await page.dispatchEvent("body", "drop", { dataTransfer: drop });
     await until("show the file", async () => /FILE/.test(await page.textContent("#connection")));
     await until("say which line was bad", async () =>
-      /run.ndjson: 3300 events; 1 lines were no events, the first: line 3301/
+      /run.ndjson: 3300 events; invalid lines: 1, first at line 3301/
         .test(await page.textContent("#banner-text")));
     await says(page, "#verdict-text", /leads term 4/);
   }, { empty: true });

@@ -51,7 +51,7 @@ class Encryption(unittest.TestCase):
             self.assertEqual(node.terminate(), 0)
             checked = run_graftd("node", "check", *node.command(
                 "-join", f"https://127.0.0.1:{cluster.nodes[0].http_port}")[2:])
-            self.assertRegex(checked.stdout.decode(), r"(?s)ok +certs .* members +\S+ answers")
+            self.assertRegex(checked.stdout.decode(), r"(?s)ok +certs .* members +\S+ is reachable")
 
     def test_who_cannot_is_told_what_to_do(self):
         with Cluster(1, secure=True) as ours, Cluster(1, secure=True) as other, Cluster(1) as plain:
@@ -59,12 +59,12 @@ class Encryption(unittest.TestCase):
             plain.start()
             shutil.copy(ours.certs("ca.crt"), other.certs("admin"))
             for cluster, flags, sentence in (
-                    (ours, (), "speaks TLS only: give graftd -certs"),
-                    (ours, ("-certs", other.certs("anybody")), "-certs of the same cluster"),
-                    (ours, ("-certs", other.certs("admin")), "does not trust the authority"),
+                    (ours, (), "requires TLS; pass -certs"),
+                    (ours, ("-certs", other.certs("anybody")), "-certs from the same cluster"),
+                    (ours, ("-certs", other.certs("admin")), "does not trust the CA"),
                     (ours, ("-certs", ours.directory), "has no ca.crt"),
                     (ours, ("-timeuot", "1s"), "-token TOKEN"),
-                    (plain, ("-certs", ours.certs("admin")), "speaks no TLS")):
+                    (plain, ("-certs", ours.certs("admin")), "does not use TLS")):
                 done = run_client("-endpoints", cluster.endpoints(), "-token", "id.hush", *flags,
                                   "put", "a", "b")
                 self.assertNotEqual(done.returncode, 0)
@@ -154,7 +154,7 @@ class Encryption(unittest.TestCase):
         """All that goes to and from the ports of a cluster and its vizor."""
         with Cluster(secure=secure) as cluster, contextlib.ExitStack() as running:
             tokens = os.path.join(cluster.directory, "tokens")
-            token = run_graftd("vizor", "token", tokens, "ada", "send").stdout.decode().strip()
+            token = run_graftd("vizor", "token", tokens, "ada", "ingest").stdout.decode().strip()
             vizor = running.enter_context(vizor_of(cluster, "-tokens", tokens))
             url = vizor.url.replace("://", f"://ada:{token}@")
             cluster.flags += ["-vizor", url, "-trace", "full"]

@@ -75,9 +75,9 @@ class Exchange(unittest.TestCase):
                                  "-warm-up", "0", "-duration", "60s")
             self.addCleanup(bench.kill)
             with Writes(write) as writes:
-                step("trust", "2 authorities are trusted")
-                step("switch", "2 authorities are trusted")
-                step("retire", "1 authority is trusted")
+                step("trust", "2 CAs are trusted")
+                step("switch", "2 CAs are trusted")
+                step("retire", "1 CA is trusted")
             bench.send_signal(signal.SIGINT)
             report = json.loads(bench.communicate(timeout=20)[0])
             self.assertEqual((report["errors"], writes.failures), ({}, []))
@@ -116,7 +116,7 @@ class Exchange(unittest.TestCase):
             node = cluster.start().nodes[0]
             run_graftd("cert", "renew", cluster.certs(), "node0", "-days", "7").check_returncode()
             self.assertEqual(run_graftd("cert", "show", cluster.certs("node0")).returncode, 1)
-            wait_until("a warning", lambda: "tls.crt ends in 7 days" in node.errors())
+            wait_until("a warning", lambda: "tls.crt expires in 7 days" in node.errors())
             os.truncate(cluster.certs("node0/tls.crt"), 100)
-            wait_until("a warning", lambda: "whole certificates" in node.errors())
+            wait_until("a warning", lambda: "valid PEM certificates" in node.errors())
             self.assertEqual(node.put("a", "b").status, 200)

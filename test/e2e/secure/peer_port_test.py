@@ -32,7 +32,7 @@ def speak(node, context, claimed):
     status = node.status()
     start = number(time.time_ns() // 1000)
     said = frame(MAGIC + WIRE_VERSION + text(status["cluster"]) + text(claimed["id"]) +
-                 int(claimed["directory"], 16).to_bytes(8, "little") + start + text(node.id) + b"\0\0\0")
+                 int(claimed["storage_id"], 16).to_bytes(8, "little") + start + text(node.id) + b"\0\0\0")
     for count, asked in enumerate((b"\2\1" + text("planted") + text("x"), b"\1" + text("secret")), 1):
         said += frame(b"\6" + start + number(count) + b"\0\0" + number(status["term"]) +
                       number(10_000_000) + asked + b"\0")
@@ -80,7 +80,7 @@ class PeerPort(unittest.TestCase):
             for kind, context in strangers.items():
                 self.assertEqual(speak(leader, context, claimed), b"", kind)
             refusal = speak(leader, cluster.tls(thief.id), claimed)
-            self.assertIn(f"of {thief.id} cannot speak as {victim.id}".encode(), refusal)
+            self.assertIn(f"of {thief.id} is not valid for node {victim.id}".encode(), refusal)
             self.assertNotIn(b"4711", refusal)
             self.assertEqual(leader.ask("GET", "/v1/kv/planted").status, 404)
 
@@ -107,7 +107,7 @@ class PeerPort(unittest.TestCase):
                         if text(status["cluster"]) + text(leader.id) in link.recv(9999):
                             link.sendall(frame(
                                 MAGIC + WIRE_VERSION + b"\0\0" + text(status["cluster"]) + text(claimed) +
-                                int(status["directory"], 16).to_bytes(8, "little") + b"\0\0\0"))
+                                int(status["storage_id"], 16).to_bytes(8, "little") + b"\0\0\0"))
                             return link.recv(9999)
 
             with socket.create_server(("127.0.0.1", victim.raft_port)) as port:

@@ -166,12 +166,12 @@ class Table(unittest.TestCase):
             path = path.format(key="app/e/1", lease=1, id="none", name="none")
             rows += [(method.upper(), path) for method in methods]
         rebound = {"Host": "evil.example", "Origin": "https://evil.example"}
-        before = self.node.status()["commit"]
+        before = self.node.status()["commit_index"]
         for name in ("no credentials", "idle by name", "writer by token", "admin by name"):
             for headers, status in (({"Origin": "https://evil.example"}, 403), (rebound, 421)):
                 told = {row: self.ask(self.callers[name], *row, "", headers=headers)[0] for row in rows}
                 self.assertEqual(told, dict.fromkeys(rows, status), name)
-        self.assertEqual(self.node.status()["commit"], before)
+        self.assertEqual(self.node.status()["commit_index"], before)
 
     def methods(self):
         """By their names: the path of JSON, what is needed, what is asked."""

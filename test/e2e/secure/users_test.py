@@ -57,8 +57,8 @@ class Users(unittest.TestCase):
             first, joiner, restored = cluster.nodes
             first.start()
             token = close(cluster)
-            index = first.status()["commit"]
-            wait_until("a compacted log", lambda: first.put("a", "1") and first.status()["log_first"] > index)
+            index = first.status()["commit_index"]
+            wait_until("a compacted log", lambda: first.put("a", "1") and first.status()["first_index"] > index)
             is_closed(joiner.start("-join", f"127.0.0.1:{first.http_port}"))
             first.kill()
             is_closed(first.start())
@@ -74,8 +74,8 @@ class Users(unittest.TestCase):
             first, second = cluster.nodes
             first.start("-snapshot-threshold", "1", "-snapshot-interval", "100ms")
             token = close(cluster)
-            index = first.status()["commit"]
-            wait_until("a snapshot", lambda: first.status()["snapshot"] >= index)
+            index = first.status()["commit_index"]
+            wait_until("a snapshot", lambda: first.status()["snapshot_index"] >= index)
             first.terminate()
             first.start()
             second.start("-join", f"127.0.0.1:{first.http_port}")
@@ -85,7 +85,7 @@ class Users(unittest.TestCase):
             second.kill()
             first.kill()
             first.start()
-            wait_until("its snapshot", lambda: (first.status() or {}).get("applied"))
+            wait_until("its snapshot", lambda: (first.status() or {}).get("applied_index"))
             self.assertEqual(status_of(first, token, "GET", "/v1/kv/shop/a?level=local"), 503)
 
     def test_the_audit_tells_all_and_no_secret_is_kept(self):
@@ -109,11 +109,11 @@ class Users(unittest.TestCase):
             self.assertEqual(request(node.http_port, "GET", "/v1/status").status, 400)
             self.assertEqual(node.ask("DELETE", "/v1/users/admin").status, 409)
             node.terminate()
-            for line in (r"allowed admin from 127.0.0.1:\d+: made user admin with admin; closed the cluster",
+            for line in (r"allowed admin from 127.0.0.1:\d+: created user admin with admin; enabled authentication",
                          r'refused till from .*: till may not write "bank"',
-                         r"refused a stranger from .*: POST /v1/login: the name or the password",
+                         r"refused a stranger from .*: POST /v1/login: invalid user name or password",
                          r"refused a stranger from .*: a connection",
-                         r"refused a stranger from .*: a request: it is of a page of another site",
+                         r"refused a stranger from .*: a request: cross-origin request",
                          r"allowed admin .*: removed token " + token.split(".")[0]):
                 self.assertRegex(node.errors(), line)
             self.assertNotIn("scrypt", pathlib.Path(node.log_path("out")).read_text())

@@ -36,18 +36,18 @@ class VizorLogin(unittest.TestCase):
                 tls=cluster.tls("anybody")) as vizor:
             self.assertEqual(ask(vizor, "", "/api/events").status, 401)
             send, command, look = (token(cluster, right + "er", right)
-                                   for right in ("send", "command", "look"))
+                                   for right in ("ingest", "command", "view"))
             node = cluster.nodes[0].start("-vizor", vizor.url)
             cluster.wait_leader()
             wait_until("events by a member's certificate", lambda: has(vizor, look, "node.start"))
 
-            url = vizor.url.replace("://", f"://sender:{send}@")
+            url = vizor.url.replace("://", f"://ingester:{send}@")
             self.assertEqual(node.client("put", "a", "1", "-vizor", url).stderr, b"")
-            self.assertNotIn(b"was not told", chaos(node, "delay", "1ms", "-vizor", url).stderr)
+            self.assertNotIn(b"was not notified", chaos(node, "delay", "1ms", "-vizor", url).stderr)
             refused = chaos(node, "delay", "2ms", "-vizor", url.replace(send, look))
-            self.assertIn(f"{vizor.url} was not told, it answers 403", refused.stderr.decode())
+            self.assertIn(f"{vizor.url} was not notified: HTTP status 403", refused.stderr.decode())
 
-            wish = {"do": "put", "key": "b", "value": "2"}
+            wish = {"action": "put", "key": "b", "value": "2"}
             self.assertEqual(ask(vizor, look, "/api/command", wish).status, 403)
             self.assertEqual(ask(vizor, command, "/api/command", wish).json()["exit"], 0)
 
@@ -66,7 +66,7 @@ class VizorLogin(unittest.TestCase):
                 with page.makefile("rb") as head:
                     self.assertIn(b" 101 ", head.readline())
                     http.client.parse_headers(head)
-                token(cluster, "looker", "revoke")
+                token(cluster, "viewer", "revoke")
                 begin = time.monotonic()
                 self.assertEqual(page.recv(1), b"\x88")
                 took = time.monotonic() - begin
@@ -74,25 +74,25 @@ class VizorLogin(unittest.TestCase):
             self.assertLess(took, 1)
 
             told = pathlib.Path(vizor.errors).read_text(encoding="utf-8")
-            self.assertIn("nobody can log in until you type: graftd vizor token", told)
-            self.assertRegex(told, r"audit: looker from 127.0.0.1:\d+ was refused /api/command")
+            self.assertIn("nobody can log in until you run: graftd vizor token", told)
+            self.assertRegex(told, r"audit: viewer from 127.0.0.1:\d+ was denied /api/command")
             self.assertRegex(told, r"audit: commander from 127.0.0.1:\d+ was allowed client put")
-            self.assertEqual(told.count("was refused a request: it is of a page of another site"), 12)
-            self.assertIn("was refused a connection: it speaks no TLS", told)
+            self.assertEqual(told.count("was denied a request: cross-origin request"), 12)
+            self.assertIn("was denied a connection: the remote side does not use TLS", told)
             self.assertNotRegex(told, f"{send}|{command}|{look}")
 
     def test_a_token_in_a_url_is_sent_and_never_told(self):
         with Cluster(1) as cluster:
             os.makedirs(cluster.certs("vizor"))
-            send, look = token(cluster, "nodes", "send"), token(cluster, "ada", "look")
+            send, look = token(cluster, "nodes", "ingest"), token(cluster, "ada", "view")
             with Vizor(cluster.directory, "serve", "-tokens",
                        os.path.join(cluster.certs("vizor"), "vizor-tokens")) as vizor:
                 url = vizor.url.replace("://", f"://nodes:{send}@")
                 node = cluster.nodes[0]
                 check = ["node", "check", *node.command()[2:]]
-                self.assertIn(f"{vizor.url} answers".encode(),
+                self.assertIn(f"{vizor.url} is reachable".encode(),
                               run_graftd(*check, "-vizor", url).stdout)
-                self.assertIn(b"a token for sending", run_graftd(*check, "-vizor", vizor.url).stdout)
+                self.assertIn(b"an ingest token", run_graftd(*check, "-vizor", vizor.url).stdout)
                 node.start("-vizor", url, "-log-level", "trace", *EVENTS)
                 cluster.wait_leader()
                 wait_until("events by a token", lambda: has(vizor, look, "node.start"))

@@ -87,7 +87,7 @@ TEST_CASE("each refusal has its status and code, and says whether to try again")
       {ErrorCode::not_leader, 503, "not_leader", true},
       {ErrorCode::no_quorum, 503, "no_quorum", true},
       {ErrorCode::unavailable, 503, "unavailable", true},
-      {ErrorCode::read_only_disk, 503, "read_only_disk", true},
+      {ErrorCode::read_only_disk, 503, "no_space", true},
   };
   const HttpRequest request = request_of("DELETE", "/key/a");
   for (const Row& row : rows) {
@@ -130,15 +130,15 @@ TEST_CASE("status says all that there is to know") {
           .as_object();
   CHECK(status.at("id") == "node0");
   CHECK(status.at("cluster") == "01J");
-  CHECK(status.at("directory") == "00000000000000ff");
+  CHECK(status.at("storage_id") == "00000000000000ff");
   CHECK(status.at("role") == "pre-candidate");
   CHECK(status.at("term") == 7);
   CHECK(status.at("leader").is_null());
   CHECK(status.at("leader_contact_ms").is_null());
-  CHECK(status.at("commit") == 40);
-  CHECK(status.at("applied") == 39);
-  CHECK(status.at("last") == 41);
-  CHECK(status.at("snapshot") == 0);
+  CHECK(status.at("commit_index") == 40);
+  CHECK(status.at("applied_index") == 39);
+  CHECK(status.at("last_index") == 41);
+  CHECK(status.at("snapshot_index") == 0);
   CHECK(status.at("log_bytes") == 1234);
   CHECK(status.at("keys") == 5);
   CHECK(status.at("refused_messages") == 3);
@@ -146,7 +146,7 @@ TEST_CASE("status says all that there is to know") {
   CHECK(status.at("version") == "0.1.0");
   CHECK(status.at("uptime_s") == 90);
   CHECK(status.at("settings").at("election-timeout") == "500ms");
-  CHECK(status.at("chain").as_string().size() == 16);
+  CHECK(status.at("log_hash").as_string().size() == 16);
 }
 
 TEST_CASE("members are told with role, match, lag and last contact") {
@@ -206,8 +206,9 @@ TEST_CASE("ready is a voter that knows a leader and is caught up") {
   const HttpRequest request = request_of("GET", "/readyz");
   CHECK(render_with_facts(request, report).status == 200);
   CHECK(render_with_facts(request, report).body ==
-        "ok: node2 leads in term 3\nok: this node is a voter\nok: this node has applied entry 7, "
-        "and so all that the leader had committed lately\n");
+        "ok: node2 is the leader in term 3\nok: this node is a voter\nok: this node has applied "
+        "entry 7 "
+        "and has caught up with the leader\n");
   std::set<std::string> reasons;
   const auto unready = [&](const StatusReport& one) {
     const HttpResponse response = render_with_facts(request, one);
@@ -239,19 +240,19 @@ TEST_CASE("ready is a voter that knows a leader and is caught up") {
   changed = report;
   changed.disk_space = DiskSpace::low;
   CHECK(render_with_facts(request, changed).status == 200);
-  CHECK(render_with_facts(request, changed).body.ends_with("\nbut: its disk is full\n"));
+  CHECK(render_with_facts(request, changed).body.ends_with("\nwarning: the disk is full\n"));
   CHECK(render_with_facts(request, Refused{ErrorCode::busy, "full"}).status == 429);
 }
 
 TEST_CASE("livez and version need no replica") {
   const HttpResponse live = render_local(call_of(request_of("GET", "/livez")).topic, facts);
   CHECK(live.status == 200);
-  CHECK(live.body == "ok: this node works\n");
+  CHECK(live.body == "ok: this node is live\n");
   ApiFacts hanging = facts;
   hanging.silence = std::chrono::seconds(61);
   const HttpResponse dead = render_local(call_of(request_of("GET", "/livez")).topic, hanging);
   CHECK(dead.status == 503);
-  CHECK(dead.body.find("has done nothing for 61 s; restart it") != std::string::npos);
+  CHECK(dead.body.find("has made no progress for 61 s; restart it") != std::string::npos);
   CHECK(render_local(call_of(request_of("GET", "/version")).topic, facts).body ==
         R"({"version":"0.1.0","etcdserver":"3.6.0","etcdcluster":"3.6.0","storage":"3.6.0"})"
         "\n");

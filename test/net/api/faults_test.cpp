@@ -73,11 +73,12 @@ TEST_CASE("the same words without a seed make the same chance") {
 TEST_CASE("a link fault that makes no sense is refused with a sentence") {
   CHECK(why_bad("").find("JSON object") != std::string::npos);
   CHECK(why_bad("[1]").find("JSON object") != std::string::npos);
-  CHECK(why_bad(R"({"drop":1})") == "\"peer\" is missing: the id of a node, or \"*\" for all");
+  CHECK(why_bad(R"({"drop":1})") ==
+        "\"peer\" is missing; set it to a node ID, or \"*\" for all peers");
   CHECK(why_bad(R"({"peer":"a"})") ==
-        "the fault does nothing; give cut, drop, duplicate or delay_ns");
+        "the fault has no effect; set cut, drop, duplicate or delay_ns");
   CHECK(why_bad(R"({"peer":"a","drop":5})") ==
-        "\"drop\" is a share from 0 to 1; write 5 % as 0.05");
+        "\"drop\" must be a fraction from 0 to 1; write 5 % as 0.05");
   CHECK(why_bad(R"({"peer":"a","drop":"5%"})") == "\"drop\" must be a number");
   CHECK(why_bad(R"({"peer":"a","cut":1})") == "\"cut\" must be true or false");
   CHECK(why_bad(R"({"peer":7,"cut":true})") == "\"peer\" must be a string");
@@ -92,7 +93,7 @@ TEST_CASE("a link fault that makes no sense is refused with a sentence") {
   CHECK(why_bad(R"({"peer":"a","drop":0.5,"reorder":0.5})") != "");
   CHECK(why_bad(R"({"peer":"a","cut":true,"mode":"reset"})") != "");
   CHECK(why_bad(R"({"peer":"a","rate_bps":1})") ==
-        "\"rate_bps\" needs the kernel; use graftd chaos rate with --backend tc");
+        "\"rate_bps\" needs a kernel backend; use graftd chaos rate with --backend tc");
   CHECK(why_bad(R"({"peer":"a","cut":true,"dorp":1})") == "a link fault has no field \"dorp\"");
 }
 

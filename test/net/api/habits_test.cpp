@@ -36,21 +36,21 @@ std::vector<std::string> paths_in(std::string_view sentence) {
 
 TEST_CASE("who asks for what others have is told how it is done here") {
   const std::array<std::pair<const char*, const char*>, 16> rows = {{
-      {"/", "/v1/status tells how it is"},
-      {"/health", "/livez tells whether this node works, /readyz whether it can take requests"},
+      {"/", "/v1/status for its status"},
+      {"/health", "use /livez for liveness and /readyz for readiness"},
       {"/healthz/", "/livez"},
       {"/Ready", "/readyz"},
       {"/status", "/v1/status"},
       {"/v1/status/leader", "/v1/leader"},
       {"/v1/status/peers", "/v1/members"},
       {"/v1/agent/members", "/v1/members"},
-      {"/v1/agent/service/register", "knows no services"},
+      {"/v1/agent/service/register", "has no service catalog"},
       {"/kv/colour", "/v1/kv/NAME"},
       {"/keys/colour", "/v1/kv/NAME"},
       {"/v2/keys/colour", "/v1/kv/NAME"},
       {"/v2/members", "/v1/members"},
-      {"/db/query", "no SQL"},
-      {"/api/story", "`graftd vizor` has that"},
+      {"/db/query", "does not support SQL"},
+      {"/api/story", "`graftd vizor` serves that path"},
       {"/livez/", "write it as /livez"},
   }};
   for (const auto& [typed, here] : rows) {
@@ -61,7 +61,7 @@ TEST_CASE("who asks for what others have is told how it is done here") {
     REQUIRE(refusal != nullptr);
     CHECK(refusal->status == 404);
     const std::string message(error_of(*refusal).at("message").as_string());
-    CHECK(message.starts_with("there is nothing at " + path + "; "));
+    CHECK(message.starts_with("no endpoint at " + path + "; "));
     CHECK_MESSAGE(message.find(here) != std::string::npos, message);
   }
 }

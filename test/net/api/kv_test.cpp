@@ -300,9 +300,9 @@ TEST_CASE("a join that is malformed is refused") {
                            R"({"addr":"a:65536","id":"n"})",
                            R"({"addr":"http://a:1/x","id":"n"})",
                            R"({"addr":"a:1","id":"n","haddr":"x"})",
-                           R"({"addr":"a:1","id":"n","directory":"xyz"})",
-                           R"({"addr":"a:1","id":"n","directory":""})",
-                           R"({"addr":"a:1","id":"n","directory":"00000000000000001"})",
+                           R"({"addr":"a:1","id":"n","storage_id":"xyz"})",
+                           R"({"addr":"a:1","id":"n","storage_id":""})",
+                           R"({"addr":"a:1","id":"n","storage_id":"00000000000000001"})",
                            R"({"addr":"a:1","id":7})",
                            R"({"addr":"a:1","id":"n","id":"m"})",
                            R"({"addr":"a:1","id":"n","voter":"yes"})"}) {

@@ -24,7 +24,7 @@ const Cell cell{"a", {"x", {7}, {{5}, 3}}};
 
 TEST_CASE("a transaction is read from JSON") {
   const KeyTransaction it = transaction_of(request_of("POST", "/v1/txn", R"({
-    "if": [{"key":"a","revision":7}, {"prefix":"l/","version":0},
+    "if": [{"key":"a","mod_revision":7}, {"prefix":"l/","version":0},
            {"key":"b","value":"x","is":"!="}],
     "then": [{"put":"a","value":"1"}, {"put_base64":"/w==","value_base64":"AA=="}, {"delete":"b"}],
     "else": [{"get":"a"}, {"get_prefix":"l/","limit":3}, {"delete_prefix":""}]})"));
@@ -42,19 +42,19 @@ TEST_CASE("a transaction is read from JSON") {
 
 TEST_CASE("what is wrong in a transaction is named, and nothing is written") {
   for (const auto& row : std::vector<std::pair<std::string, std::string>>{
-           {"{", "no JSON"},
-           {"[]", "a transaction is an object"},
-           {R"({"when":[]})", "\"when\" is not known"},
-           {R"({"if":{}})", "\"if\" is a list"},
-           {R"({"if":[{"key":"a"}]})", "a condition is about"},
-           {R"({"if":[{"version":1}]})", "a condition names"},
+           {"{", "not valid JSON"},
+           {"[]", "a transaction must be an object"},
+           {R"({"when":[]})", "\"when\" is not a valid field"},
+           {R"({"if":{}})", "\"if\" must be an array"},
+           {R"({"if":[{"key":"a"}]})", "a condition must compare"},
+           {R"({"if":[{"version":1}]})", "a condition needs"},
            {R"({"if":[{"key":"a","version":-1}]})", "0 or more"},
            {R"({"if":[{"key":"a","version":1,"is":"~"}]})", "one of"},
-           {R"({"then":[{"put":"a"}]})", "a put names"},
-           {R"({"then":[{"put":"","value":"x"}]})", "a put names"},
-           {R"({"then":[{"get":"a","deep":1}]})", "\"deep\" is not known"},
-           {R"({"then":[{"put":"a","value_base64":"?"}]})", "no base64"},
-           {R"({"then":[{}]})", "an operation is"}}) {
+           {R"({"then":[{"put":"a"}]})", "a put needs"},
+           {R"({"then":[{"put":"","value":"x"}]})", "a put needs"},
+           {R"({"then":[{"get":"a","deep":1}]})", "\"deep\" is not a valid field"},
+           {R"({"then":[{"put":"a","value_base64":"?"}]})", "must be padded base64"},
+           {R"({"then":[{}]})", "an operation must be put"}}) {
     CAPTURE(row.first);
     const HttpResponse refusal = refusal_of(request_of("POST", "/v1/txn", row.first));
     CHECK(refusal.status == 400);
@@ -104,17 +104,18 @@ TEST_CASE("a failed condition tells what there is") {
 TEST_CASE("keys are listed as one document or a line each") {
   const Listed listed{{{cell, {"\xff", {"\xfe", {8}, {{8}, 1}}}}, true}, {9}};
   const HttpResponse all = render(request_of("GET", "/v1/kv?prefix=a&limit=2"), listed);
-  CHECK(all.body ==
-        R"({"revision":9,"keys":[{"key":"a","value":"x","revision":7,"created":5,"version":3},)"
-        R"({"key_base64":"/w==","value_base64":"/g==","revision":8,"created":8,"version":1}],)"
-        R"("more":true})"
-        "\n");
+  CHECK(all.body == R"({"revision":9,"keys":[{"key":"a","value":"x",)"
+                    R"("mod_revision":7,"create_revision":5,"version":3},)"
+                    R"({"key_base64":"/w==","value_base64":"/g==",)"
+                    R"("mod_revision":8,"create_revision":8,"version":1}],)"
+                    R"("more":true})"
+                    "\n");
   CHECK(header_of(all, "X-Graftd-Revision") == "9");
   const HttpResponse lines =
       render(with(request_of("GET", "/v1/kv?keys"), "accept", "application/x-ndjson"), listed);
   CHECK(lines.body ==
-        "{\"key\":\"a\",\"revision\":7,\"created\":5,\"version\":3}\n"
-        "{\"key_base64\":\"/w==\",\"revision\":8,\"created\":8,\"version\":1}\n");
+        "{\"key\":\"a\",\"mod_revision\":7,\"create_revision\":5,\"version\":3}\n"
+        "{\"key_base64\":\"/w==\",\"mod_revision\":8,\"create_revision\":8,\"version\":1}\n");
   CHECK(header_of(lines, "X-Graftd-More") == "true");
 }
 
@@ -139,7 +140,7 @@ TEST_CASE("one key is told with all that is known of it, or as it was") {
   const Listed listed{{{cell}, false}, {9}};
   const HttpResponse json = render(request_of("GET", "/v1/kv/a?json"), listed);
   CHECK(json.body ==
-        "{\"key\":\"a\",\"value\":\"x\",\"revision\":7,\"created\":5,\"version\":3}\n");
+        "{\"key\":\"a\",\"value\":\"x\",\"mod_revision\":7,\"create_revision\":5,\"version\":3}\n");
   const HttpResponse raw = render(request_of("GET", "/v1/kv/a?revision=8"), listed);
   CHECK(raw.body == "x");
   CHECK(header_of(raw, "ETag") == "\"7\"");
@@ -156,11 +157,11 @@ TEST_CASE("a put tells what the key was, if it is asked to") {
     return render(request, Decided{{9}, {8}, {.held = true, .results = {std::move(before), {}}}});
   };
   const HttpResponse was_there = answer_after({.cells = {cell}});
-  CHECK(
-      was_there.body ==
-      "{\"before\":{\"key\":\"a\",\"value\":\"x\",\"revision\":7,\"created\":5,\"version\":3}}\n");
+  CHECK(was_there.body ==
+        "{\"prev_kv\":{\"key\":\"a\",\"value\":\"x\",\"mod_revision\":7,\"create_revision\":5,"
+        "\"version\":3}}\n");
   CHECK(header_of(was_there, "ETag") == "\"8\"");
-  CHECK(answer_after({}).body == "{\"before\":null}\n");
+  CHECK(answer_after({}).body == "{\"prev_kv\":null}\n");
 }
 
 TEST_CASE("keys are counted without being told") {

@@ -37,25 +37,28 @@ TEST_CASE("what is watched, and from where on") {
   CHECK(all.from == Revision{});
   CHECK(all.at_once);
   CHECK(watch_of(request_of("GET", "/v1/watch?key=a%2Fb")).keys == only("a/b"));
-  const HttpRequest some = request_of("GET", "/v1/watch?prefix=a/&since=7&before");
+  const HttpRequest some = request_of("GET", "/v1/watch?prefix=a/&start_revision=7&prev_kv");
   CHECK(watch_of(some).keys == beginning_with("a/"));
   CHECK(watch_of(some).from == Revision{7});
   CHECK(watch_of(some).with_before);
   // A browser that comes back asks for the same again.
   CHECK(watch_of(with(some, "last-event-id", "12")).from == Revision{13});
-  CHECK(refusal_of_watch("/v1/watch?since=0").find("1 or more") != std::string::npos);
-  CHECK(refusal_of_watch("/v1/watch?key=a&prefix=b").find("watch one key") != std::string::npos);
-  CHECK(refusal_of_watch("/v1/watch?mark=1h").find("signs of life") != std::string::npos);
+  CHECK(refusal_of_watch("/v1/watch?start_revision=0").find("1 or more") != std::string::npos);
+  CHECK(refusal_of_watch("/v1/watch?key=a&prefix=b").find("watch either one key") !=
+        std::string::npos);
+  CHECK(refusal_of_watch("/v1/watch?progress_interval=1h").find("from 100ms to 1m") !=
+        std::string::npos);
 }
 
 TEST_CASE("the changes of a revision come together, as events or as lines") {
   const std::string seven =
-      R"({"revision":7,"changes":[{"key":"a","value":"x","revision":7,"created":3,"version":2,)"
-      R"("before":{"key":"a","value":"w","revision":3,"created":3,"version":1}},)"
+      R"({"revision":7,"changes":[{"key":"a","value":"x",)"
+      R"("mod_revision":7,"create_revision":3,"version":2,)"
+      R"("prev_kv":{"key":"a","value":"w","mod_revision":3,"create_revision":3,"version":1}},)"
       R"({"key":"b","deleted":true}]})";
-  const std::string eight =
-      R"({"revision":8,"changes":[{"key":"c","value_base64":"/w==","revision":8,"created":8,)"
-      R"("version":1}]})";
+  const std::string eight = R"({"revision":8,"changes":[{"key":"c","value_base64":"/w==",)"
+                            R"("mod_revision":8,"create_revision":8,)"
+                            R"("version":1}]})";
   CHECK(render_events({.lines = true}, told, {9}) == seven + "\n" + eight + "\n");
   CHECK(render_events({}, told, {9}) ==
         "id: 7\ndata: " + seven + "\n\n" + "id: 8\ndata: " + eight + "\n\n");

@@ -215,7 +215,7 @@ TEST_CASE("lines that vizor cannot read are told lost and do not hold up the oth
   REQUIRE(gaps.all().size() == 1);
   CHECK(gaps.all()[0].from == 2);
   CHECK(gaps.all()[0].to == 2);
-  CHECK(gaps.all()[0].why == "vizor: it answered 400");
+  CHECK(gaps.all()[0].why == "vizor: HTTP status 400");
 }
 
 TEST_CASE("a slow vizor gets everything in few requests") {

@@ -207,5 +207,6 @@ TEST_CASE("who takes no answers has few of them made, and is cut off in the end"
     rude.call("/large", frame_grpc_message("x"));
   }
   REQUIRE(rude.send());
-  CHECK(strict.http.eventually([&] { return contains(strict.said, "does not take its answers"); }));
+  CHECK(
+      strict.http.eventually([&] { return contains(strict.said, "does not read its responses"); }));
 }

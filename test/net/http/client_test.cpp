@@ -144,7 +144,7 @@ TEST_CASE("what could not be connected was surely not sent") {
   const auto nobody = unknown.call(plain_request("GET", "/"), seconds(5));
   REQUIRE_FALSE(nobody.has_value());
   CHECK_FALSE(nobody.error().maybe_handled);
-  CHECK(contains(nobody.error().message, "the name is not known"));
+  CHECK(contains(nobody.error().message, "cannot resolve the host name"));
   CHECK_THROWS_AS(nobody.value(), std::runtime_error);
 }
 
@@ -169,10 +169,10 @@ TEST_CASE("what was sent and not answered may have been handled") {
   };
 
   const Row rows[] = {
-      {"", false, "closed the connection before the answer"},
-      {"", true, "no answer in time"},
+      {"", false, "closed the connection before the response"},
+      {"", true, "no response before the timeout"},
       {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nab", false, "closed the connection before"},
-      {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nab", true, "no answer in time"},
+      {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nab", true, "no response before the timeout"},
       {"HTTP/1.1 200 OK\r\nContent-", false, "closed the connection before"},
       {"SSH-2.0-OpenSSH_9.2\r\n\r\n", false, "not valid HTTP"},
       {"HTTP/1.1 100 Continue\r\n\r\n", false, "closed the connection before"},
@@ -227,7 +227,7 @@ TEST_CASE("answers larger than the limits are refused") {
         "HTTP/1.1 200 OK\r\n\r\n" + std::string(11, 'b')}) {
     const auto result = call_canned(answer, limits);
     REQUIRE_FALSE(result.has_value());
-    CHECK(contains(result.error().message, "larger than this client reads"));
+    CHECK(contains(result.error().message, "exceeds this client's size limit"));
   }
 }
 

@@ -171,18 +171,19 @@ TEST_CASE("where only pages ask, the name counts whoever asks") {
 
 TEST_CASE("a refusal says which flag would allow the request") {
   CHECK(message_of({{"host", "a"}, {"origin", "http://b.example:3000"}}) ==
-        R"({"error":{"code":"forbidden","message":"pages of the site b.example may neither read )"
-        R"(nor write here; to allow it, start this server with -host b.example",)"
+        R"({"error":{"code":"forbidden","message":"cross-origin requests from the site b.example )"
+        R"(are not allowed; to allow them, start this server with -host b.example",)"
         R"("retryable":false}})"
         "\n");
   CHECK(message_of({{"host", "a"}, {"origin", "null"}}) ==
-        R"({"error":{"code":"forbidden","message":"pages of other sites may neither read nor )"
-        R"(write here; to allow it, start this server with -host and the name of the site",)"
+        R"({"error":{"code":"forbidden","message":"cross-origin requests from other sites )"
+        R"(are not allowed; to allow them, start this server with -host followed by the )"
+        R"(site's host name",)"
         R"("retryable":false}})"
         "\n");
   CHECK(message_of({{"host", "b.example:80"}, {"origin", "http://b.example:80"}}) ==
-        R"({"error":{"code":"misdirected_request","message":"this server does not know )"
-        R"(\"b.example\" as its own name, and any site can make one lead here; use an address, )"
+        R"({"error":{"code":"misdirected_request","message":"the host name )"
+        R"(\"b.example\" is not allowed (DNS rebinding protection); use an IP address, )"
         R"(or start the server with -host b.example","retryable":false}})"
         "\n");
 }

@@ -301,17 +301,17 @@ TEST_CASE("a port in use is refused with a sentence that says what to do") {
   } catch (const std::runtime_error& error) {
     message = error.what();
   }
-  CHECK(message == "cannot listen on 127.0.0.1:" + std::to_string(server.port()) +
-                       ": address in use; stop the program that has the port, or choose another "
-                       "one");
+  CHECK(message ==
+        "cannot listen on 127.0.0.1:" + std::to_string(server.port()) +
+            ": address in use; stop the program that is using the port, or choose another one");
 }
 
 TEST_CASE("an address that is not ours or no address is refused") {
   boost::asio::io_context loop;
   HttpServer server(loop, {}, [](HttpRequest, HttpRespond) {});
   CHECK_THROWS_WITH(server.listen("192.0.2.1", 1234),
-                    "cannot listen on 192.0.2.1:1234: this machine has no such address; use one of "
-                    "its own, or 0.0.0.0 for all");
+                    "cannot listen on 192.0.2.1:1234: this machine has no such address; use a "
+                    "local address, or 0.0.0.0 for all interfaces");
   CHECK_THROWS_AS(server.listen("no such name", 1234), std::runtime_error);
   server.listen("::1", 0);
   CHECK(server.port() != 0);

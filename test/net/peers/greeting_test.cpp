@@ -158,13 +158,13 @@ TEST_CASE("M15: a greeting is refused with a sentence that names both sides") {
   Identity foreign = node1;
   foreign.cluster = {"B"};
   CHECK(answer_to(foreign, {"node0"}) ==
-        "node1 belongs to cluster B, but node0 to cluster A, and both go on; if node0 only has the "
-        "address of a member of the other cluster, give it another -raddr; if it is that member, "
-        "start it with -join and another, empty directory");
+        "node1 belongs to cluster B, but node0 to cluster A, and both keep running; if node0 "
+        "merely reuses the address of a member of the other cluster, give it another -raddr; if it "
+        "is that member, start it with -join and a new, empty data directory");
   CHECK(answer_to(foreign, {"node2"}) ==
         "node1 belongs to cluster B, but node0 to cluster A; check the addresses");
-  CHECK(answer_to(node1, {"node2"}) == "node1 looked for node2, but found node0 at its address");
-  CHECK(answer_to(node0, {"node0"}) == "two servers call themselves node0; give each its own -id");
+  CHECK(answer_to(node1, {"node2"}) == "node1 expected node2, but found node0 at its address");
+  CHECK(answer_to(node0, {"node0"}) == "two servers have the ID node0; give each its own -id");
 }
 
 }  // namespace graftd

@@ -43,7 +43,7 @@ TEST_CASE("a frame that is no greeting is answered with a sentence, then closed"
   append_frame("hello", frame);
   raw.write(frame);
   REQUIRE(run_until(loop, [&] { return raw.closed(); }));
-  CHECK(raw.got.find("what came is no greeting of a peer") != std::string::npos);
+  CHECK(raw.got.find("the data received is not a peer handshake") != std::string::npos);
 }
 
 TEST_CASE("garbage after the greeting closes the link and is told") {
@@ -56,7 +56,7 @@ TEST_CASE("garbage after the greeting closes the link and is told") {
   append_frame("no message", frame);
   raw.write(frame);
   REQUIRE(run_until(loop, [&] { return raw.closed(); }));
-  CHECK(a.told("node1 down: what the peer sent is no message"));
+  CHECK(a.told("node1 down: the peer sent an invalid message"));
   CHECK(a.received.empty());
 }
 
@@ -89,7 +89,7 @@ TEST_CASE("silent connections are bounded and do not keep peers out") {
     idle.back()->greet(greeting_from(identity(i), name(0)));
   }
   REQUIRE(run_until(loop, [&] { return a.links.size() == 6; }));
-  CHECK(a.told("node5 refused: node0 already has 4 links from servers that are no members"));
+  CHECK(a.told("node5 refused: node0 already has 4 connections from non-members"));
   Server member(loop, identity(9));
   Configuration configuration = configuration_of({&a, &member});
   a.network.set_configuration(configuration);

@@ -111,7 +111,7 @@ TEST_CASE("a link that only this side has lost is dialled again without a word o
   RawPeer late(loop, b.network.port());
   late.greet(greeting_from(identity(0, 1), name(1)));
   REQUIRE(run_until(loop, [&] { return late.closed(); }));
-  CHECK(b.told("node0 refused: node0 has been started again since, with this data directory"));
+  CHECK(b.told("node0 refused: node0 has since been restarted with this data directory"));
   CHECK_FALSE(restarted.closed());
 
   Identity wiped = identity(0, 1);
@@ -157,7 +157,7 @@ TEST_CASE("M17: a member that is not at its address is away, and nobody is to bl
   b.network.set_configuration(believed);
   REQUIRE(run_until(loop, [&] {
     return b.told("node2 unreachable: ") &&
-           b.told("node1 looked for node2, but found node0 at its address");
+           b.told("node1 expected node2, but found node0 at its address");
   }));
   CHECK(a.links.empty());
 }
@@ -371,7 +371,7 @@ TEST_CASE("names are resolved, and what is no address is told") {
   a.network.set_configuration(configuration);
   a.send(name(1), 1);
   CHECK(run_until(loop, [&] { return b.received.size() == 1; }));
-  CHECK(a.told("node2 unreachable: nowhere: this is not host:port"));
+  CHECK(a.told("node2 unreachable: nowhere: the address is not host:port"));
 }
 
 TEST_CASE("an address in use, or none at all, cannot be listened on") {

@@ -17,10 +17,10 @@ TEST_CASE("a node does not start with a folder that the others would refuse") {
   };
   CHECK_NOTHROW(start(good));
   CHECK_THROWS_WITH(start(issue(member("node1"), ours, 50)), Contains("that of node1"));
-  CHECK_THROWS_WITH(start(issue({"node0"}, ours, 50)), Contains("not that of a member"));
-  CHECK_THROWS_WITH(start(issue(member("node0"), ours, -1)), Contains("ended on"));
-  CHECK_THROWS_WITH(start(issue(member("node0"), make_authority(9), 5)), Contains("would refuse"));
-  CHECK_THROWS_WITH(start({good.certificate, ours.key}), Contains("not the key"));
+  CHECK_THROWS_WITH(start(issue({"node0"}, ours, 50)), Contains("not a member certificate"));
+  CHECK_THROWS_WITH(start(issue(member("node0"), ours, -1)), Contains("expired on"));
+  CHECK_THROWS_WITH(start(issue(member("node0"), make_authority(9), 5)), Contains("would reject"));
+  CHECK_THROWS_WITH(start({good.certificate, ours.key}), Contains("does not match tls.crt"));
   CHECK_THROWS_WITH(Folder(ours).open({.serves = true}), Contains("no tls.crt"));
   CHECK_THROWS_WITH(Folder().open(), Contains("no ca.crt"));
 }
@@ -61,7 +61,7 @@ TEST_CASE("the end is told 30 days before") {
   Folder(ours, issue({"admin"}, ours, 31)).open(options);
   CHECK(said.empty());
   Folder(ours, issue({"admin"}, ours, 30)).open(options);
-  CHECK(said.find("tls.crt ends in 30 days") != std::string::npos);
+  CHECK(said.find("tls.crt expires in 30 days") != std::string::npos);
 }
 
 TEST_CASE("no certificate outlasts its authority") {

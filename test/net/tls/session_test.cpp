@@ -93,7 +93,8 @@ TEST_CASE_FIXTURE(Parties, "a server learns who showed a certificate, and needs 
 }
 
 TEST_CASE_FIXTURE(Parties, "a wrong certificate is worse than none, and its holder is told") {
-  CHECK(Meeting({ours, issue({"admin"}, make_authority(9), 5)}, node0).server.refuses("authority"));
+  CHECK(Meeting({ours, issue({"admin"}, make_authority(9), 5)}, node0)
+            .server.refuses("issued by a CA that is not in ca.crt"));
   Meeting late({ours, issue({"admin"}, ours, -1)}, node0);
   CHECK(late.server.refuses("expired"));
   CHECK(late.client.read().empty());
@@ -110,15 +111,16 @@ TEST_CASE_FIXTURE(Parties, "who has a certificate cannot make others with it") {
 TEST_CASE_FIXTURE(Parties, "a client takes only the server that it has called") {
   CHECK(Meeting(admin, node0, TlsRole::server, "10.0.0.1").client.refuses("not for 10.0.0.1"));
   CHECK(Meeting(admin, node0, TlsRole::server, "node0").client.refuses("not for node0"));
-  CHECK(Meeting(Folder(make_authority(9)), node0).client.refuses("authority"));
+  CHECK(Meeting(Folder(make_authority(9)), node0)
+            .client.refuses("issued by a CA that is not in ca.crt"));
 }
 
 TEST_CASE_FIXTURE(Parties, "members take only members, in both directions") {
   const Folder vizor(ours, issue({"node1", Holder::Kind::server, {"127.0.0.1"}}, ours, 50));
   CHECK(Meeting(node0, node0, TlsRole::called_member).server.done->certified->member);
-  CHECK(Meeting(admin, node0, TlsRole::called_member).server.refuses("not that of a member"));
+  CHECK(Meeting(admin, node0, TlsRole::called_member).server.refuses("not a member certificate"));
   CHECK(Meeting(anybody, node0, TlsRole::called_member).server.refuses("certificate"));
-  CHECK(Meeting(node0, vizor, TlsRole::called_member).client.refuses("not that of a member"));
+  CHECK(Meeting(node0, vizor, TlsRole::called_member).client.refuses("not a member certificate"));
 }
 
 TEST_CASE_FIXTURE(Parties, "more than a socket takes arrives whole and once") {

@@ -16,11 +16,11 @@ put n0 h=8
 put n0 i=9
 status n0
 ---
-n0 answers: refused: too much is waiting to be replicated; are a majority of the servers up?
-n0 answers: refused: too much is waiting to be replicated; are a majority of the servers up?
-n0 answers: refused: too much is waiting to be replicated; are a majority of the servers up?
-n0 answers: refused: too much is waiting to be replicated; are a majority of the servers up?
-n0 answers: refused: too much is waiting to be replicated; are a majority of the servers up?
+n0 answers: refused: too many uncommitted writes; check that a majority of the voters is running
+n0 answers: refused: too many uncommitted writes; check that a majority of the voters is running
+n0 answers: refused: too many uncommitted writes; check that a majority of the voters is running
+n0 answers: refused: too many uncommitted writes; check that a majority of the voters is running
+n0 answers: refused: too many uncommitted writes; check that a majority of the voters is running
 n0: leader t2, log 1 2 2 2 2 2, commit 2, vote n0
 
 quiet settle
@@ -50,4 +50,4 @@ status n1
 put n1 q=17
 ---
 n1: leader t3, log 1 2 2 2 2 2 3, commit 2, vote n1
-n1 answers: refused: too much is waiting to be replicated; are a majority of the servers up?
+n1 answers: refused: too many uncommitted writes; check that a majority of the voters is running

@@ -15,7 +15,7 @@ deliver n1>n0
 durable n0
 ---
 > n1>n0 t3 append after 2@2 [3@3 noop] commit 3
-n0 answers: refused: this server lost leadership before the write was replicated; it was not carried out
+n0 answers: refused: this server lost leadership before the write was replicated; the write was not applied
 n0 has its log on the disk up to 2
 
 write n0

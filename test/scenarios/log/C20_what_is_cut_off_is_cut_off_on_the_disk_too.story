@@ -20,7 +20,7 @@ status n0
 ---
 n0: leader t2, log 1 2 2, commit 2, vote n0
 > n1>n0 t3 append after 2@2 [3@3 noop] commit 3
-n0 answers: refused: this server lost leadership before the write was replicated; it was not carried out
+n0 answers: refused: this server lost leadership before the write was replicated; the write was not applied
 n0 t3 term 2 to 3: message
 n0 t3 persisted term 3 vote none
 n0 t3 leader becomes follower: message, last 4@2

@@ -26,7 +26,7 @@ settle n0 n1
 status
 ---
 > n1>n0 t3 append after 2@2 [3@3 noop] commit 3
-n0 answers: refused: this server lost leadership before the write was replicated; it was not carried out
+n0 answers: refused: this server lost leadership before the write was replicated; the write was not applied
 n0 t3 term 2 to 3: message
 n0 t3 persisted term 3 vote none
 n0 t3 leader becomes follower: message, last 3@2
@@ -53,5 +53,5 @@ remove n0 n4
 status n0
 flight
 ---
-n0 answers: refused: removing n4 would leave the cluster without a quorum: only 1 of the 4 voters that would be left answer, fewer than a majority
+n0 answers: refused: removing n4 would leave the cluster without a quorum: only 1 of the 4 remaining voters are reachable, which is not a quorum
 n0: leader t2, log 1 2, commit 2, vote n0

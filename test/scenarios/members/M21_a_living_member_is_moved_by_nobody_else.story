@@ -14,5 +14,5 @@ n1 t2 members at 1 committed: n0,n1,n2
 n2 t2 commits 1 to 2 by leader
 n2 t2 members at 1 committed: n0,n1,n2
 > n1>n0 t2 accepted to 2
-n0 answers: refused: there is a member n1 at n1:1, and it runs; give the new server another -id, or stop that one first
+n0 answers: refused: member n1 at n1:1 is already running; give the new server another -id, or stop that member first
 > n2>n0 t2 accepted to 2

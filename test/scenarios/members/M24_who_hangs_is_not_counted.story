@@ -18,7 +18,7 @@ quiet beat n0 4 n0 n1
 beat n0 1 n0 n1
 status n0
 ---
-n0 answers: refused: removing n1 would leave the cluster without a quorum: only 1 of the 2 voters that would be left answer, fewer than a majority
+n0 answers: refused: removing n1 would leave the cluster without a quorum: only 1 of the 2 remaining voters are reachable, which is not a quorum
 > n0>n1 t2 heartbeat after 2@2 commit 2 round 1
 > n1>n0 t2 accepted to 2 round 1
 n0: leader t2, log 1 2, commit 2, vote n0

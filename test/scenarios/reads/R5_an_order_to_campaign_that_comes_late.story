@@ -26,7 +26,7 @@ n0 t2 transfer to n1 ordered
 > n0>n2 t2 heartbeat after 3@2 commit 3
 > n2>n0 t2 accepted to 3
 n0 t2 transfer to n1 ordered
-n0 answers: refused: the successor did not take over in time; this server goes on leading
+n0 answers: refused: the leadership transfer timed out; this server is still the leader
 n0 t2 transfer to n1 aborted
 > n0>n2 t2 heartbeat after 3@2 commit 3
 > n2>n0 t2 accepted to 3

@@ -20,7 +20,7 @@ status n0
 > n0>n2 t2 heartbeat after 2@2 commit 2
 > n2>n0 t2 accepted to 2
 n0 t2 transfer to n1 ordered
-n0 answers: refused: the successor did not take over in time; this server goes on leading
+n0 answers: refused: the leadership transfer timed out; this server is still the leader
 n0 t2 transfer to n1 aborted
 > n0>n2 t2 heartbeat after 2@2 commit 2
 > n0>n2 t2 append after 2@2 [3@2 put a=1] commit 2

@@ -32,7 +32,7 @@ settle
 > n0>n2 t2 append after 4@2 [5@2 put x=2 as c1:1] commit 4 round 1
 n2 t2 commits 4 to 4 by leader
 > n1>n0 t2 accepted to 5 round 1
-n0 answers: refused: c1:1 was used for another write before; this one was not carried out: give each write a sequence number of its own
+n0 answers: refused: c1:1 was already used for a different write; this write was not applied: use a new sequence number for each write
 n0 t2 commits 5 to 5 by quorum
 > n2>n0 t2 accepted to 5 round 1
 
@@ -48,7 +48,7 @@ n1 t2 commits 6 to 6 by leader
 > n0>n2 t2 append after 6@2 [7@2 put x=1 as c1:1] commit 6 round 1
 n2 t2 commits 6 to 6 by leader
 > n1>n0 t2 accepted to 7 round 1
-n0 answers: refused: sequence number 1 of client c1 is too old: the last one is 100 and only the last 64 are remembered, so whether it was carried out is not known any more; it was not now
+n0 answers: refused: sequence number 1 of client c1 is too old: the latest is 100 and only the last 64 are kept, so it is unknown whether it was applied earlier; this attempt was not applied
 n0 t2 commits 7 to 7 by quorum
 > n2>n0 t2 accepted to 7 round 1
 > n0>n1 t2 heartbeat after 7@2 commit 7 round 2

@@ -15,7 +15,7 @@ quiet settle n1 n2
 get n1 x
 settle n1 n2
 ---
-n1 answers: unknown: the connection to the leader broke while it had the request; it may or may not have been carried out
+n1 answers: unknown: the connection to the leader was lost during the request; it may or may not have been applied
 n1 t2 link to n0 down
 > n1>n2 t3 forward get x
 > n2>n1 t3 heartbeat after 4@3 commit 4 round 2

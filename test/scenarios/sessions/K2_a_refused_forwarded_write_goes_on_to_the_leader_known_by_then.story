@@ -15,7 +15,7 @@ release late
 
 settle
 ---
-> n0>n1 t3 forwarded: refused: this server does not lead
+> n0>n1 t3 forwarded: refused: this server is not the leader
 > n1>n2 t3 forward put a
 > n2>n0 t3 append after 3@3 [4@3 put a=1] commit 3
 n0 t3 commits 3 to 3 by leader

@@ -31,8 +31,8 @@ n1 t2 members at 1 committed: n0,n1,n2
 n0 t2 commits 5 to 5 by quorum
 > n0>n1 t2 append after 3@2 [4@2 put y=1 as c2:1] [5@2 put x=1 as c1:1] commit 4 round 1
 n1 t2 commits 4 to 4 by leader
-> n0>n1 t2 forwarded: refused: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:1 was carried out before is not known any more: read, and go on under another client name
-n1 answers: unknown: an earlier attempt may have been carried out; the last one was not: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:1 was carried out before is not known any more: read, and go on under another client name
+> n0>n1 t2 forwarded: refused: the session of client c1 has expired or was evicted, so it is unknown whether c1:1 was applied earlier; read the keys to check, then use a new client name
+n1 answers: unknown: an earlier attempt may have been applied; the last one was not: the session of client c1 has expired or was evicted, so it is unknown whether c1:1 was applied earlier; read the keys to check, then use a new client name
 n1 t2 commits 5 to 5 by leader
 > n1>n0 t2 accepted to 5 round 1
 > n0>n1 t2 heartbeat after 5@2 commit 5 round 1

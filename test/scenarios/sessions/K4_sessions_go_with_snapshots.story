@@ -78,7 +78,7 @@ n2 t4 has saved its state at 8@4
 n2 t4 compacts its log to 8
 > n1>n2 t4 accepted to 8
 > n0>n2 t4 accepted to 9
-n2 answers: refused: c1:2 was used for another write before; this one was not carried out: give each write a sequence number of its own
+n2 answers: refused: c1:2 was already used for a different write; this write was not applied: use a new sequence number for each write
 n2 t4 commits 9 to 9 by quorum
 n2 t4 saves its state at 9@4
 n2 t4 has saved its state at 9@4

@@ -15,9 +15,9 @@ n0 answers: applied at 3
 n0 t2 commits 3 to 3 by quorum
 n0 answers: applied at 4
 n0 t2 commits 4 to 4 by quorum
-n0 answers: refused: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:1 was carried out before is not known any more: read, and go on under another client name
+n0 answers: refused: the session of client c1 has expired or was evicted, so it is unknown whether c1:1 was applied earlier; read the keys to check, then use a new client name
 n0 t2 commits 5 to 5 by quorum
-n0 answers: refused: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:2 was carried out before is not known any more: read, and go on under another client name
+n0 answers: refused: the session of client c1 has expired or was evicted, so it is unknown whether c1:2 was applied earlier; read the keys to check, then use a new client name
 n0 t2 commits 6 to 6 by quorum
 n0 answers: found 2 of 3
 n0 answers: applied at 7

@@ -24,7 +24,7 @@ n1 t2 commits 5 to 5 by leader
 > n0>n2 t2 append after 5@2 [6@2 put x=1 as c1:1] commit 5
 n2 t2 commits 5 to 5 by leader
 > n1>n0 t2 accepted to 6
-n0 answers: refused: the session of client c1 has ended, because it was idle for long or too many others came; whether c1:1 was carried out before is not known any more: read, and go on under another client name
+n0 answers: refused: the session of client c1 has expired or was evicted, so it is unknown whether c1:1 was applied earlier; read the keys to check, then use a new client name
 n0 t2 commits 6 to 6 by quorum
 > n2>n0 t2 accepted to 6
 > n0>n1 t2 append after 6@2 [7@2 put y=1 as c2:1] commit 6

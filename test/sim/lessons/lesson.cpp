@@ -29,7 +29,7 @@ bool another_leads(const Scene& scene) {
 
 // ---- a write ----
 
-void write_to_leader(Scene& scene) { scene.cluster.write(scene.leader, {"colour", "blue"}); }
+void write_to_leader(Scene& scene) { scene.cluster.write(scene.leader, {"color", "blue"}); }
 
 // What follows the last entry that all had, as it stands on the disk of the first leader.
 std::optional<Position> written(const Scene& scene) {
@@ -60,7 +60,7 @@ bool gave_up(const Scene& scene) {
 
 void write_to_cut_off_leader(Scene& scene) {
   cut_off_leader(scene);
-  scene.cluster.write(scene.leader, {"colour", "red"});
+  scene.cluster.write(scene.leader, {"color", "red"});
 }
 
 void connect_again(Scene& scene) { scene.cluster.connect(scene.leader); }
@@ -102,44 +102,43 @@ Lesson election() {
       .id = "election",
       .title = "An election",
       .text =
-          "One node leads, and the others follow it. It gives them a sign of life all the time. "
+          "One node is the leader, and the others are followers. It sends them heartbeats. "
           "What happens when it stops?",
       .deed = "Stop the leader",
       .steps = {{"The leader is down.", stop_leader, leader_is_down},
-                {"The others miss it, and one of them asks for votes.",
+                {"Heartbeats stop. A follower becomes a candidate and requests votes.",
                  nullptr,
                  others_ask_for_votes},
-                {"It gets a majority of the votes, and leads.", nullptr, another_leads}},
+                {"It wins a majority and becomes leader.", nullptr, another_leads}},
       .question = "One of three nodes is down. How many votes does the next leader need?",
       .replies = {
           {"One: its own.", "Then two nodes could win at the same time, each with its own vote."},
           {"Two.",
-           "Two of three are a majority. Any two majorities share a node, and no node votes "
-           "twice in a term: so only one can win it.",
+           "Two of three are a majority, or quorum. Any two quorums share a node, and no node "
+           "votes twice in a term, so only one candidate can win.",
            true},
-          {"All three.", "Then nobody could lead any more as soon as one node is down."}}};
+          {"All three.", "Then no leader could be elected while any node is down."}}};
 }
 
 Lesson replicated_write() {
-  return {
-      .id = "write",
-      .title = "A write",
-      .text =
-          "Every write goes to the leader, which sends it on to the others. It is confirmed, and "
-          "the client told so, once a majority has it on disk.",
-      .deed = "Write colour = blue",
-      .steps = {{"The leader has written it down.", write_to_leader, leader_has_it},
-                {"A majority has it: it is confirmed.", nullptr, is_confirmed},
-                {"All nodes have it.", nullptr, all_have_it}},
-      .question = "The leader stops right after it has confirmed a write. Is the write lost?",
-      .replies = {{"Yes: the leader had it.",
-                   "It was not the only one: it confirms a write only when a majority has it."},
-                  {"No.",
-                   "A majority has it, and the next leader needs the vote of one of them. They "
-                   "refuse it to whoever lacks the write.",
-                   true},
-                  {"Only if the leader never comes back.",
-                   "Nobody has to wait for it: the others have the write too."}}};
+  return {.id = "write",
+          .title = "A write",
+          .text =
+              "Every write goes to the leader, which replicates it to the followers. Once a quorum "
+              "has it on disk, it is committed and the client gets a response.",
+          .deed = "Write color = blue",
+          .steps = {{"The leader appends it to its log.", write_to_leader, leader_has_it},
+                    {"A quorum has it: it is committed.", nullptr, is_confirmed},
+                    {"All nodes have it.", nullptr, all_have_it}},
+          .question = "The leader stops right after it commits a write. Is the write lost?",
+          .replies = {{"Yes: the leader had it.",
+                       "So did a follower: a write is committed only when a quorum has it."},
+                      {"No.",
+                       "A quorum has it, and the next leader needs a vote from one of those nodes. "
+                       "They reject any candidate that lacks the write.",
+                       true},
+                      {"Only if the leader never comes back.",
+                       "The old leader is not needed: a follower has the write too."}}};
 }
 
 Lesson partition() {
@@ -147,46 +146,43 @@ Lesson partition() {
       .id = "partition",
       .title = "A partition",
       .text =
-          "Now the network breaks. The leader runs on, but it and the others do not hear each "
-          "other any more.",
-      .deed = "Cut off the leader",
-      .steps = {{"The leader is cut off, and does not know it yet.", cut_off_leader, is_cut_off},
-                {"It has heard from no majority for a while, and gives up leading.",
-                 nullptr,
-                 gave_up},
-                {"The others have elected one of them, and go on.", nullptr, another_leads}},
-      .question = "For a moment two nodes may believe that they lead. Can both confirm writes?",
-      .replies = {
-          {"Yes, each on its side.", "A write needs a majority, and only one side has one."},
-          {"No: only the one that reaches a majority.",
-           "The other one can write down what it is told, but never confirm it.",
-           true},
-          {"No: neither of them.",
-           "Two of three nodes hear each other. They are a majority, and go on."}}};
+          "Now the network is partitioned. The leader keeps running, but it and its followers "
+          "cannot reach each other.",
+      .deed = "Isolate the leader",
+      .steps = {{"The leader is partitioned but has not noticed.", cut_off_leader, is_cut_off},
+                {"It gets no replies from a quorum, so it steps down.", nullptr, gave_up},
+                {"The others elect a new leader and continue.", nullptr, another_leads}},
+      .question = "For a moment two nodes may both act as leader. Can both commit writes?",
+      .replies = {{"Yes, each on its side.", "A write needs a quorum, and only one side has one."},
+                  {"No: only the one that reaches a quorum.",
+                   "The other one can append writes to its log, but cannot commit them.",
+                   true},
+                  {"No: neither of them.",
+                   "Two of three nodes can reach each other. They form a quorum and continue."}}};
 }
 
 Lesson thrown_away() {
   return {
       .id = "lost",
-      .title = "A write that is thrown away",
+      .title = "An uncommitted write",
       .text =
-          "Somebody writes to the leader at the very moment at which it is cut off. It writes "
-          "that down, and no other node hears of it. Later it is connected again.",
-      .deed = "Write to a cut-off leader",
-      .steps = {{"It has the write, alone.", write_to_cut_off_leader, leader_has_it},
-                {"The others have a new leader, and know nothing of the write.",
+          "A client writes to the leader just as it is partitioned. The leader appends the "
+          "entry, but no follower receives it. Later the partition heals.",
+      .deed = "Write to an isolated leader",
+      .steps = {{"Only the leader has the write.", write_to_cut_off_leader, leader_has_it},
+                {"The others elect a new leader, which does not have the write.",
                  nullptr,
                  another_leads},
-                {"It is connected again. It throws the write away, and takes what the others have.",
+                {"The old leader reconnects, discards the write and copies the new leader's log.",
                  connect_again,
                  threw_it_away}},
-      .question = "A write is gone. Was a promise broken?",
+      .question = "A write is gone. Was a guarantee broken?",
       .replies = {
           {"Yes: no write may ever be lost.",
-           "No confirmed write may. This one was on a single node, and nobody was told that "
-           "it is done."},
-          {"No: it was never confirmed.",
-           "Its client was told that the outcome is unknown, and can ask for it again.",
+           "Only committed writes are guaranteed. This one was on a single node and was never "
+           "acknowledged."},
+          {"No: it was never committed.",
+           "The client received an unknown outcome and can retry the write.",
            true}}};
 }
 
@@ -195,22 +191,22 @@ Lesson new_member() {
       .id = "member",
       .title = "A member joins",
       .text =
-          "A cluster can grow while it works. A new node first gets all that the others have, and "
-          "may vote only then.",
+          "A cluster can grow while it runs. A new node joins as a learner, and becomes a "
+          "voter once it has caught up.",
       .deed = "Add a node",
-      .steps = {{"It has asked to join, and the leader has let it in, without a vote.",
+      .steps = {{"The leader adds the node as a learner, which cannot vote.",
                  add_member,
                  is_let_in},
-                {"It has got what the others have.", nullptr, has_all},
-                {"It may vote now.", nullptr, may_vote}},
-      .question = "How many of four nodes must have a write before it is confirmed?",
-      .replies = {{"Two: one half.",
-                   "Then two halves that do not hear each other could both confirm writes."},
-                  {"Three.",
-                   "Three of four are a majority. So four nodes can spare one, no more than three "
-                   "can; five can spare two.",
-                   true},
-                  {"All four.", "Then a single node that is down would stop all writes."}}};
+                {"The learner catches up with the log.", nullptr, has_all},
+                {"It is promoted to voter.", nullptr, may_vote}},
+      .question = "How many of four nodes must have a write before it is committed?",
+      .replies = {
+          {"Two: one half.", "Then two halves of a partitioned cluster could both commit writes."},
+          {"Three.",
+           "Three of four are a quorum. So four nodes tolerate one failure, the same as "
+           "three nodes; five tolerate two.",
+           true},
+          {"All four.", "Then a single node that is down would stop all writes."}}};
 }
 
 }  // namespace

@@ -55,12 +55,12 @@ HttpResponse said(std::string command, std::string text, bool done = true) {
 
 std::string words_for(const std::optional<Outcome>& outcome) {
   if (!outcome) {
-    return "the node went down before it answered: nobody knows whether it is done";
+    return "the node went down before it responded: the outcome is unknown";
   }
-  return std::visit(overloaded{[](const Applied&) { return std::string("confirmed"); },
-                               [](const Refused& it) { return "refused: " + it.message; },
-                               [](const Unknown& it) { return "not known: " + it.message; },
-                               [](const auto&) { return std::string("no answer to a write"); }},
+  return std::visit(overloaded{[](const Applied&) { return std::string("committed"); },
+                               [](const Refused& it) { return "rejected: " + it.message; },
+                               [](const Unknown& it) { return "outcome unknown: " + it.message; },
+                               [](const auto&) { return std::string("unexpected response"); }},
                     *outcome);
 }
 
@@ -72,13 +72,13 @@ struct Treatment {
 
 constexpr Treatment treatments[] = {
     {"kill", [](SmallCluster& it, std::size_t number) { it.stop(number); }, "is down"},
-    {"start", [](SmallCluster& it, std::size_t number) { it.start(number); }, "runs"},
-    {"pause", [](SmallCluster& it, std::size_t number) { it.pause(number); }, "stands still"},
-    {"resume", [](SmallCluster& it, std::size_t number) { it.resume(number); }, "goes on"},
-    {"isolate", [](SmallCluster& it, std::size_t number) { it.cut_off(number); }, "is cut off"},
+    {"start", [](SmallCluster& it, std::size_t number) { it.start(number); }, "is running"},
+    {"pause", [](SmallCluster& it, std::size_t number) { it.pause(number); }, "is paused"},
+    {"resume", [](SmallCluster& it, std::size_t number) { it.resume(number); }, "has resumed"},
+    {"isolate", [](SmallCluster& it, std::size_t number) { it.cut_off(number); }, "is partitioned"},
     {"clear",
      [](SmallCluster& it, std::size_t number) { it.mend(number); },
-     "runs and is connected"},
+     "is running and connected"},
 };
 
 }  // namespace
@@ -146,17 +146,18 @@ void LessonRoom::command(std::string_view body, const Respond& respond) {
   if (commands_ == commands_max) {
     return respond(json_error(409,
                               "conflict",
-                              "this cluster has been commanded 10000 times, and that is its end; "
-                              "end graftd vizor lessons by Ctrl-C and start it again"));
+                              "the simulated cluster has reached its limit of 10000 commands; "
+                              "stop graftd vizor lessons with Ctrl-C and start it again"));
   }
   boost::json::monotonic_resource storage;
   const std::optional<boost::json::value> value = viz::parse_json(body, &storage);
   if (!value || !value->is_object()) {
-    return respond(bad_request(R"(a command is a JSON object, as {"do":"kill","node":"node0"})"));
+    return respond(
+        bad_request(R"(expected a JSON object such as {"action":"kill","node":"node0"})"));
   }
   ++commands_;
   const boost::json::object& wish = value->get_object();
-  const std::string_view verb = viz::text_of(wish, "do");
+  const std::string_view verb = viz::text_of(wish, "action");
   if (verb == "lesson") {
     return respond(begin_lesson(viz::text_of(wish, "lesson")));
   }
@@ -172,7 +173,7 @@ void LessonRoom::command(std::string_view body, const Respond& respond) {
 HttpResponse LessonRoom::begin_lesson(std::string_view id) {
   const Lesson* lesson = find_lesson(id);
   if (lesson == nullptr) {
-    return bad_request("there is no lesson of that name; GET /api/lessons has them");
+    return bad_request("unknown lesson; GET /api/lessons lists the lessons");
   }
   course_.begin(*lesson);
   return said("lesson " + std::string(id), std::string(lesson->deed));
@@ -180,12 +181,12 @@ HttpResponse LessonRoom::begin_lesson(std::string_view id) {
 
 void LessonRoom::write(std::string_view key, std::string_view value, const Respond& respond) {
   if (key.empty() || key.size() > text_bytes_max || value.size() > text_bytes_max) {
-    return respond(bad_request("put takes a key and a value of at most 100 bytes"));
+    return respond(bad_request("put needs a key and a value of at most 100 bytes"));
   }
   const std::string command = "put " + std::string(key) + " " + std::string(value);
   const std::optional<std::size_t> leader = cluster_.leader();
   if (!leader) {
-    return respond(said(command, "refused: nobody leads now", false));
+    return respond(said(command, "rejected: no leader", false));
   }
   cluster_.write(*leader,
                  {std::string(key), std::string(value)},
@@ -205,16 +206,16 @@ HttpResponse LessonRoom::treat(std::string_view verb,
                                        [&](const Treatment& it) { return it.verb == verb; });
   if (verb != "cut" && treatment == std::end(treatments)) {
     return bad_request(
-        "do is one of lesson, put, add, kill, start, pause, resume, isolate, cut and "
-        "clear here; for delay and more: graftd chaos, with real nodes");
+        "action must be lesson, put, add, kill, start, pause, resume, isolate, cut or "
+        "clear; for other faults, such as delay, use graftd chaos on real nodes");
   }
   if (!number || (verb == "cut" && (!other || other == number))) {
-    return bad_request("there is no such node; the names are those of the page, as node0");
+    return bad_request("unknown node or peer; use a name shown in the web UI, such as node0");
   }
   const std::string command = std::string(verb) + " " + std::string(node);
   if (verb == "cut") {
     cluster_.cut_off(*number, other);
-    return said(command + " " + std::string(peer), "they do not hear each other");
+    return said(command + " " + std::string(peer), "the nodes are partitioned");
   }
   treatment->act(cluster_, *number);
   return said(command, std::string(node) + " " + std::string(treatment->result));

@@ -60,22 +60,22 @@ TEST_CASE("the room begins with a leader, and tells of it") {
 
 TEST_CASE("a lesson is begun by a command") {
   World world;
-  CHECK(world.command(R"({"do":"lesson","lesson":"write"})")->status == 200);
+  CHECK(world.command(R"({"action":"lesson","lesson":"write"})")->status == 200);
   CHECK(has(world.room.lessons(), R"("running":"write")"));
   world.pass(std::chrono::seconds(3));
   CHECK(has(world.room.lessons(), R"("seen":true)"));
-  CHECK(has(world.taken, "colour"));
+  CHECK(has(world.taken, "color"));
 }
 
 TEST_CASE("what pages command real nodes is done to the cluster") {
   World world;
-  const std::optional<HttpResponse> killed = world.command(R"({"do":"kill","node":"node0"})");
+  const std::optional<HttpResponse> killed = world.command(R"({"action":"kill","node":"node0"})");
   CHECK(killed->status == 200);
-  CHECK(killed->body == R"({"command":"kill node0","exit":0,"said":"node0 is down\n"})"
+  CHECK(killed->body == R"({"command":"kill node0","exit":0,"output":"node0 is down\n"})"
                         "\n");
-  CHECK(world.command(R"({"do":"clear","node":"node0"})")->status == 200);
-  CHECK(world.command(R"({"do":"cut","node":"node0","peer":"node1"})")->status == 200);
-  CHECK(world.command(R"({"do":"add"})")->status == 200);
+  CHECK(world.command(R"({"action":"clear","node":"node0"})")->status == 200);
+  CHECK(world.command(R"({"action":"cut","node":"node0","peer":"node1"})")->status == 200);
+  CHECK(world.command(R"({"action":"add"})")->status == 200);
   world.pass(std::chrono::milliseconds(500));
   CHECK(has(world.taken, R"("kind":"kill")"));
   CHECK(has(world.taken, R"("node":"node3")"));
@@ -86,28 +86,28 @@ TEST_CASE("commands that make no sense are refused, with what would") {
   for (const char* body : {"",
                            "[]",
                            "{",
-                           R"({"do":"kill"})",
-                           R"({"do":"kill","node":"node4"})",
-                           R"({"do":"cut","node":"node0","peer":"node0"})",
-                           R"({"do":"delay","node":"node0","time":"1s"})",
-                           R"({"do":"lesson","lesson":"cooking"})",
-                           R"({"do":"put"})"}) {
+                           R"({"action":"kill"})",
+                           R"({"action":"kill","node":"node4"})",
+                           R"({"action":"cut","node":"node0","peer":"node0"})",
+                           R"({"action":"delay","node":"node0","time":"1s"})",
+                           R"({"action":"lesson","lesson":"cooking"})",
+                           R"({"action":"put"})"}) {
     CAPTURE(body);
     CHECK(world.command(body)->status == 400);
   }
   const std::string long_value(LessonRoom::text_bytes_max + 1, 'x');
-  CHECK(world.command(R"({"do":"put","key":"k","value":")" + long_value + "\"}")->status == 400);
+  CHECK(world.command(R"({"action":"put","key":"k","value":")" + long_value + "\"}")->status == 400);
 }
 
 TEST_CASE("a write is answered when it is confirmed") {
   World world;
   std::optional<HttpResponse> answer;
-  world.room.command(R"({"do":"put","key":"colour","value":"green"})",
+  world.room.command(R"({"action":"put","key":"colour","value":"green"})",
                      [&](HttpResponse told) { answer = std::move(told); });
   CHECK_FALSE(answer);
   world.pass(std::chrono::seconds(2));
   REQUIRE(answer);
-  CHECK(has(answer->body, "confirmed"));
+  CHECK(has(answer->body, "committed"));
 }
 
 TEST_CASE("while vizor has no room the cluster stands still, and nothing is lost") {
@@ -127,9 +127,9 @@ TEST_CASE("while vizor has no room the cluster stands still, and nothing is lost
 TEST_CASE("the life of the cluster has an end, and it says so") {
   World world;
   for (std::size_t i = 0; i < LessonRoom::commands_max; ++i) {
-    REQUIRE(world.command(R"({"do":"resume","node":"node0"})")->status == 200);
+    REQUIRE(world.command(R"({"action":"resume","node":"node0"})")->status == 200);
   }
-  const HttpResponse refused = world.command(R"({"do":"resume","node":"node0"})").value();
+  const HttpResponse refused = world.command(R"({"action":"resume","node":"node0"})").value();
   CHECK(refused.status == 409);
   CHECK(has(refused.body, "start it again"));
 }

@@ -29,16 +29,15 @@ struct LessonWords {
 
 void declare(CLI::App& app, LessonWords& words) {
   app.set_help_flag();
-  app.add_option(
-         "--addr", words.address, "where the page is, on this machine (default 127.0.0.1:8095)")
+  app.add_option("--addr", words.address, "loopback address of the web UI (default 127.0.0.1:8095)")
       ->type_name("HOST:PORT");
 }
 
 viz::VizorOptions options_of(const LessonWords& words) {
   const HostPort address = parse_host_port("-addr", words.address, port_default);
   if (!is_this_machine(address.host)) {
-    throw BadUsage("-addr: the lessons are for this machine, and \"" + address.host +
-                   "\" is reached by others; leave the flag out, or give 127.0.0.1:PORT");
+    throw BadUsage("-addr: the lessons listen on loopback only, but \"" + address.host +
+                   "\" is not a loopback address; omit the flag or use 127.0.0.1:PORT");
   }
   return {.host = address.host,
           .port = address.port,
@@ -64,13 +63,13 @@ int serve(const viz::VizorOptions& options) {
     }
   });
   std::cout << "vizor: the lessons are at http://"
-            << to_string(HostPort{options.host, server.port()}) << "/; Ctrl-C ends them"
+            << to_string(HostPort{options.host, server.port()}) << "/; press Ctrl-C to stop"
             << std::endl;
   try {
     loop.run();
   } catch (const sim::Broken& broken) {
-    throw std::runtime_error(std::string("the simulated cluster broke a rule, which is a fault of "
-                                         "graftd; please report it: ") +
+    throw std::runtime_error(std::string("the simulated cluster violated an invariant; this is "
+                                         "a bug in graftd, please report it: ") +
                              broken.what());
   }
   return 0;
@@ -83,11 +82,11 @@ Manual vizor_lessons_manual() {
   CLI::App app;
   declare(app, words);
   return {.name = "lessons",
-          .summary = "learn Raft in five short lessons, with a small cluster inside the page",
+          .summary = "learn Raft in five short lessons on a simulated cluster",
           .text =
-              "Starts the page with a simulated cluster of three nodes behind it. You stop its "
-              "leader, cut it off, write to it, and see what follows. Nothing else is needed: no "
-              "network, no nodes, no files.",
+              "Starts the web UI with a simulated three-node cluster. Stop the leader, "
+              "partition it or write to it, and see what happens. The lessons need no "
+              "network, nodes or files.",
           .flags = flag_texts(app),
           .of_its_own = true,
           .examples = "graftd vizor lessons"};
@@ -104,8 +103,8 @@ int vizor_lessons_main(std::vector<std::string> arguments) {
     return 0;
   }
   if (!parsed.positionals.empty()) {
-    throw BadUsage("vizor lessons takes flags only; \"" + parsed.positionals.front() +
-                   "\" is none");
+    throw BadUsage("unexpected argument \"" + parsed.positionals.front() +
+                   "\": vizor lessons takes only flags");
   }
   return serve(options_of(words));
 }

@@ -18,18 +18,18 @@ struct Words {
 // The beginnings of headlines, as the design of the story has them.
 const std::vector<Words>& beginnings() {
   static const std::vector<Words> all = {
-      {"", " was told to end.", {Trouble::told_to_end}},
-      {"", " handed over to ", {Trouble::asked_to_hand_over}},
+      {"", " was shut down.", {Trouble::told_to_end}},
+      {"", " transferred leadership to ", {Trouble::asked_to_hand_over}},
       {"The disk of ", " is full.", {Trouble::full_disk}},
       {"The disk of ", " became slow.", {Trouble::slow_disk}},
-      {"", " was removed, as asked.", {Trouble::removed}},
+      {"", " was removed on request.", {Trouble::removed}},
       {"", " stopped.", {Trouble::killed}},
-      {"", " was not heard any more.", {Trouble::killed}, true},
-      {"", " stood still", {Trouble::stood_still}},
-      {"", " was cut off.", {Trouble::cut_off}},
-      {"", " and the others did not hear each other.", {Trouble::cut_off}, true},
-      {"", " heard from too few others.", {Trouble::too_few_left, Trouble::too_few_awake}},
-      {"", " did not lead any more.", {}},
+      {"", " stopped responding.", {Trouble::killed}, true},
+      {"", " was paused", {Trouble::stood_still}},
+      {"", " was partitioned.", {Trouble::cut_off}},
+      {"", " lost contact with the other nodes.", {Trouble::cut_off}, true},
+      {"", " lost quorum.", {Trouble::too_few_left, Trouble::too_few_awake}},
+      {"", " lost leadership.", {}},
   };
   return all;
 }
@@ -42,13 +42,13 @@ Troubles missing_in(std::string_view text) {
   if (state.ends_with(" down")) {
     return {Trouble::too_few_left};  // and not only busy
   }
-  if (state.ends_with(" standing still")) {
+  if (state.ends_with(" paused")) {
     return {Trouble::stood_still, Trouble::too_few_awake};
   }
-  if (state.ends_with(" cut off")) {
+  if (state.ends_with(" partitioned")) {
     return {Trouble::cut_off};
   }
-  return state.ends_with(" away")
+  return state.ends_with(" unavailable")
              ? Troubles{Trouble::too_few_left, Trouble::too_few_awake, Trouble::cut_off}
              : Troubles{};
 }
@@ -92,9 +92,9 @@ void read_succession(std::string_view text, Claim& claim) {
     claim.successor = claim.successor.empty() ? name_before(text, words) : claim.successor;
   }
   claim.successor =
-      claim.successor.empty() ? name_after(text, " handed over to ") : claim.successor;
-  claim.successor =
-      claim.successor.empty() ? name_after(text, " It handed over to ") : claim.successor;
+      claim.successor.empty() ? name_after(text, " transferred leadership to ") : claim.successor;
+  claim.successor = claim.successor.empty() ? name_after(text, " It transferred leadership to ")
+                                            : claim.successor;
   claim.changes = !claim.successor.empty();
 }
 
@@ -104,10 +104,10 @@ std::optional<Claim> read_claim(const std::string& headline) {
   Claim claim;
   claim.causes = missing_in(headline);
   if (!claim.causes.empty()) {
-    claim.changes = headline.find("No write could be confirmed for ") != std::string::npos;
+    claim.changes = headline.find("Writes were unavailable for ") != std::string::npos;
     return claim;
   }
-  claim.newcomer = name_in(headline, "", " came with a newer term.").value_or("");
+  claim.newcomer = name_in(headline, "", " appeared with a higher term.").value_or("");
   read_succession(headline, claim);
   if (!claim.newcomer.empty()) {
     return claim;
@@ -118,7 +118,7 @@ std::optional<Claim> read_claim(const std::string& headline) {
       claim.causes = words.causes;
       claim.is_guess = words.is_guess;
       if (words.causes.contains(Trouble::asked_to_hand_over) &&
-          !headline.ends_with(", as asked.")) {
+          !headline.ends_with(" on request.")) {
         claim.is_guess = true;
         claim.causes = {Trouble::asked_to_hand_over, Trouble::full_disk, Trouble::told_to_end};
       }

@@ -11,7 +11,7 @@ namespace graftd::sim {
 // not by what the program calls them.
 struct Claim {
   std::string whom;       // whose reign is over or was broken; empty: not named
-  Troubles causes;        // one of them, if it is true; none: "did not lead any more"
+  Troubles causes;        // one of them, if it is true; none: "lost leadership"
   std::string newcomer;   // whose later term is given for the cause; then there is no other
   bool is_guess = false;  // the words leave open whether it is so
   bool changes = false;   // another leads after it, or the same one in a new term

@@ -41,7 +41,7 @@ story::Story true_story() {
               {.from_us = 10, .to_us = 12, .leader = "", .term = 0},
               {.from_us = 12, .to_us = 20, .leader = "node2", .term = 3},
               {.from_us = 21, .to_us = 30, .leader = "node1", .term = 4}};
-  it.incidents = {told("node2 was cut off. node1 took over after 0.68 s.", "node1", 4),
+  it.incidents = {told("node2 was partitioned. node1 took over after 0.68 s.", "node1", 4),
                   told("node0 stopped. node2 took over after 36 ms.", "node2", 3),
                   told("node0 won the first election.", "node0", 2)};
   return it;
@@ -85,19 +85,19 @@ TEST_CASE("Each change of leader has to be told, once, and no other") {
 
 TEST_CASE("The sentence has to name the true cause, whom it hit, and who took over") {
   CHECK(faults_with("node0 stopped. node2 took over after 36 ms.") == 0);
-  CHECK(faults_with("node0 was cut off. node2 took over after 36 ms.") == 1);
-  CHECK(faults_with("node0 stood still for 0.5 s. node2 took over after 36 ms.") == 1);
-  CHECK(faults_with("node0 was told to end. node2 took over after 36 ms.") == 1);
-  CHECK(faults_with("node0 handed over to node2, as asked.") == 1);
-  CHECK(faults_with("Two of three nodes were down. No write could be confirmed for 36 ms.") == 1);
-  CHECK(faults_with("node0 did not lead any more. node2 took over after 36 ms.") == 1);
+  CHECK(faults_with("node0 was partitioned. node2 took over after 36 ms.") == 1);
+  CHECK(faults_with("node0 was paused for 0.5 s. node2 took over after 36 ms.") == 1);
+  CHECK(faults_with("node0 was shut down. node2 took over after 36 ms.") == 1);
+  CHECK(faults_with("node0 transferred leadership to node2 on request.") == 1);
+  CHECK(faults_with("Two of three nodes were down. Writes were unavailable for 36 ms.") == 1);
+  CHECK(faults_with("node0 lost leadership. node2 took over after 36 ms.") == 1);
   CHECK(faults_with("node1 stopped. node2 took over after 36 ms.") == 1);
   CHECK(faults_with("node0 stopped. node1 took over after 36 ms.") == 1);
   CHECK(faults_with("Something happened.") == 1);
 }
 
 TEST_CASE("A guess has to be called one, and is none when the cause was told") {
-  const std::string guess = "node0 was not heard any more. node2 took over after 36 ms.";
+  const std::string guess = "node0 stopped responding. node2 took over after 36 ms.";
   CHECK(faults_with(guess, true) == 0);
   CHECK(faults_with(guess, false) == 1);
   std::vector<Reigned> truth = record;
@@ -113,10 +113,10 @@ TEST_CASE("Only what nobody could know may be left open, or be guessed wrongly")
   truth[1].troubles = {Trouble::stood_still};
   truth[1].is_hidden = true;
   story::Story it = true_story();
-  it.incidents[1] = told("node0 did not lead any more. node2 took over after 1 s.", "node2", 3);
+  it.incidents[1] = told("node0 lost leadership. node2 took over after 1 s.", "node2", 3);
   CHECK(faults_of(it, truth) == 0);
   it.incidents[1] =
-      told("node0 and the others did not hear each other. node2 took over after 1 s.", "node2", 3);
+      told("node0 lost contact with the other nodes. node2 took over after 1 s.", "node2", 3);
   it.incidents[1].likely = true;
   CHECK(faults_of(it, truth) == 1);
   truth[1].plausible = {Trouble::cut_off};

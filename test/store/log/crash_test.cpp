@@ -143,7 +143,7 @@ TEST_CASE("D7: a write that fails ends the process, and what was durable stays")
   close(reports[1]);
   CHECK(child.signal == SIGABRT);
   CHECK(child.errors.starts_with("graftd: cannot write to " + path + "/raft.db: "));
-  CHECK(child.errors.find("File too large. The node stops: a failed write is never tried again") !=
+  CHECK(child.errors.find("File too large. The node is exiting: a failed write is never retried") !=
         std::string::npos);
   Model model;
   std::uint64_t durable = 0;

@@ -266,8 +266,8 @@ TEST_CASE("M17: a directory of another node is refused with both names") {
   DataDirectory directory(scratch / "data");
   const std::string sentence = refusal_of([&] { LogStore::open(directory, {"node2"}); });
   CHECK(sentence == "data directory " + (scratch / "data") +
-                        " holds node1, not node2: give node2 a directory of its own, or start "
-                        "this one with -id node1");
+                        " belongs to node1, not node2: give node2 its own directory, or start this "
+                        "node with -id node1");
   CHECK(files_in(scratch / "data") == before);
 }
 
@@ -311,7 +311,7 @@ TEST_CASE("the files are for their owner alone") {
 
   REQUIRE(stat((scratch / "data").c_str(), &facts) == 0);
   CHECK((facts.st_mode & 07777) == 0700);
-  for (const char* name : {"raft.db", "raft.db-wal", "identity", "starts", "lock"}) {
+  for (const char* name : {"raft.db", "raft.db-wal", "identity", "incarnations", "lock"}) {
     CAPTURE(name);
     REQUIRE(stat((scratch / "data/" + name).c_str(), &facts) == 0);
     CHECK((facts.st_mode & 07777) == 0600);

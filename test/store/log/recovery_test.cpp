@@ -41,11 +41,11 @@ void change(const std::string& path, const std::string& sql) {
 void check_refused(const std::string& path, const std::string& file, const std::string& what) {
   const Files before = files_in(path);
   const std::string sentence = refusal_at(path);
-  CHECK(sentence == path + "/" + file + " " + what +
-                        ". Nothing was changed. The node does not start, because it could have "
-                        "lost votes or entries that it promised to keep: put back an intact copy "
-                        "of the whole directory as it was when the node last stopped, or delete "
-                        "the directory and start the node with -join");
+  CHECK(sentence ==
+        path + "/" + file + " " + what +
+            ". Nothing was changed. The node cannot start, because it may have lost votes or "
+            "acknowledged entries. Restore an intact copy of the whole directory as it was when "
+            "the node last stopped, or delete the directory and start the node with -join");
   CHECK(files_in(path) == before);
 }
 
@@ -60,28 +60,31 @@ TEST_CASE("D3: a flaw in the stored rows is named, and the file stays as it is")
   const Flaw flaws[] = {
       {"UPDATE entry SET payload = x'00' WHERE idx = 7", "entry 7 does not match its checksum"},
       {"UPDATE entry SET term = 2 WHERE idx = 7", "entry 7 does not match its checksum"},
-      {"UPDATE entry SET chain = chain + 1 WHERE idx = 7", "entry 7 does not match its checksum"},
-      {"UPDATE entry SET sum = 0 WHERE idx = 200", "entry 200 does not match its checksum"},
-      {"DELETE FROM entry WHERE idx = 7", "entry 7 is missing (the next one there is 8)"},
-      {"DELETE FROM entry WHERE idx = 1", "entry 1 is missing (the next one there is 2)"},
+      {"UPDATE entry SET log_hash = log_hash + 1 WHERE idx = 7",
+       "entry 7 does not match its checksum"},
+      {"UPDATE entry SET checksum = 0 WHERE idx = 200", "entry 200 does not match its checksum"},
+      {"DELETE FROM entry WHERE idx = 7", "entry 7 is missing (the next stored entry is 8)"},
+      {"DELETE FROM entry WHERE idx = 1", "entry 1 is missing (the next stored entry is 2)"},
       {"UPDATE entry SET idx = 9007 WHERE idx = 200",
-       "entry 200 is missing (the next one there is 9007)"},
+       "entry 200 is missing (the next stored entry is 9007)"},
       {"DELETE FROM entry WHERE idx > 150",
        "the log ends with entry 150, but was written up to entry 200"},
       {"DELETE FROM entry", "the log ends with entry 0, but was written up to entry 200"},
-      {"UPDATE state SET term = 2", "the row with term and vote does not match its checksum"},
-      {"UPDATE state SET vote = 'node2'", "the row with term and vote does not match its checksum"},
-      {"UPDATE state SET vote = NULL", "the row with term and vote does not match its checksum"},
-      {"DELETE FROM state", "the row with term and vote is missing"},
-      {"INSERT INTO state SELECT * FROM state", "the row with term and vote is there twice"},
+      {"UPDATE state SET term = 2",
+       "the hard state row (term and vote) does not match its checksum"},
+      {"UPDATE state SET vote = 'node2'",
+       "the hard state row (term and vote) does not match its checksum"},
+      {"UPDATE state SET vote = NULL",
+       "the hard state row (term and vote) does not match its checksum"},
+      {"DELETE FROM state", "the hard state row (term and vote) is missing"},
+      {"INSERT INTO state SELECT * FROM state", "the hard state row (term and vote) is duplicated"},
       {"UPDATE identity SET incarnation = 99", "the identity row does not match its checksum"},
-      {"UPDATE base SET idx = 1",
-       "the row in front of the first entry does not match its checksum"},
-      {"DROP TABLE base", "its tables are not those of a log of graftd"},
+      {"UPDATE base SET idx = 1", "the log base row does not match its checksum"},
+      {"DROP TABLE base", "its schema is not that of a graftd log database"},
       {"CREATE TRIGGER t AFTER INSERT ON entry BEGIN SELECT 1; END",
-       "its tables are not those of a log of graftd"},
-      {"PRAGMA application_id = 1", "it is no log of graftd"},
-      {"PRAGMA user_version = 0", "its tables are not those of a log of graftd"},
+       "its schema is not that of a graftd log database"},
+      {"PRAGMA application_id = 1", "it is not a graftd log database"},
+      {"PRAGMA user_version = 0", "its schema is not that of a graftd log database"},
   };
   const Scratch scratch;
   make_log(scratch / "data");
@@ -115,10 +118,9 @@ TEST_CASE("a newer format is refused without a word about damage") {
   make_log(scratch / "data");
   change(scratch / "data", "PRAGMA user_version = 3");
   const Files before = files_in(scratch / "data");
-  CHECK(refusal_at(scratch / "data") ==
-        (scratch / "data/raft.db") +
-            " has format 3, and this graftd knows format 2 only; start the graftd that "
-            "wrote it");
+  CHECK(refusal_at(scratch / "data") == (scratch / "data/raft.db") +
+                                            " has format 3, but this version of graftd supports "
+                                            "format 2 only; use the graftd version that wrote it");
   CHECK(files_in(scratch / "data") == before);
 }
 
@@ -190,7 +192,7 @@ TEST_CASE("a file that is gone is missed") {
   }
   put_files(scratch / "data", intact);
   std::filesystem::remove(scratch / "data/identity");
-  check_refused(scratch / "data", "identity", "is missing beside raft.db");
+  check_refused(scratch / "data", "identity", "is missing although raft.db exists");
 }
 
 TEST_CASE("D14: a damaged mark, a foreign or old raft.db and a foreign journal are recognised") {
@@ -212,13 +214,15 @@ TEST_CASE("D14: a damaged mark, a foreign or old raft.db and a foreign journal a
   CHECK(refusal_at(scratch / "data").empty());
   CHECK(refusal_at(scratch / "data").empty());
   put_bytes(scratch / "data/raft.db", intact.at("raft.db"));
-  check_refused(
-      scratch / "data", "raft.db", "is an old copy: it was started 1 times, its directory 3 times");
+  check_refused(scratch / "data",
+                "raft.db",
+                "is an old copy: its incarnation is 1, but the directory's is 3");
 
   put_files(scratch / "data", intact);
   put_bytes(scratch / "data/raft.db-journal", "hot");
-  check_refused(
-      scratch / "data", "raft.db-journal", "is not from graftd: another program wrote to raft.db");
+  check_refused(scratch / "data",
+                "raft.db-journal",
+                "was not created by graftd: another program wrote to raft.db");
 }
 
 TEST_CASE("D14: an old raft.db of the same start is recognised after an orderly stop") {
@@ -234,7 +238,7 @@ TEST_CASE("D14: an old raft.db of the same start is recognised after an orderly 
   put_bytes(scratch / "later/raft.db", bytes_of(scratch / "data/raft.db"));
   check_refused(scratch / "later",
                 "raft.db",
-                "is an old copy: its term, vote or log are not those that the node stopped with");
+                "is an old copy: its term, vote or log differ from those recorded at shutdown");
 }
 
 TEST_CASE("D12: raft.db that another program holds open is not damaged") {

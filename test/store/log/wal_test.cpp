@@ -57,8 +57,8 @@ TEST_CASE("a WAL of zeros was never used, any other needs its header") {
   CHECK(is_unused_wal(""));
   CHECK(is_unused_wal(std::string(5000, '\0')));
   CHECK_FALSE(is_unused_wal(std::string(5000, '\0') + "x"));
-  CHECK(damage_in_wal("short") == "its header is not the one of a write-ahead log");
-  CHECK(damage_in_wal(std::string(5000, 'x')) == "its header is not the one of a write-ahead log");
+  CHECK(damage_in_wal("short") == "invalid write-ahead log header");
+  CHECK(damage_in_wal(std::string(5000, 'x')) == "invalid write-ahead log header");
 }
 
 TEST_CASE("D4: a last transaction that a crash cut short is dropped, and nothing else") {

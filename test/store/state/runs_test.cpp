@@ -53,7 +53,7 @@ struct Life {
 };
 
 constexpr const char* runs_there = "SELECT count(DISTINCT number) FROM run";
-constexpr const char* cells_there = "SELECT count(*) FROM cell";
+constexpr const char* cells_there = "SELECT count(*) FROM large_value";
 constexpr const char* writes_there = "SELECT coalesce(sum(writes), 0) FROM run";
 
 void some_writes(Pair& pair, Random& random, bool with_history = false) {

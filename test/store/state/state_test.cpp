@@ -251,18 +251,18 @@ TEST_CASE(
     std::filesystem::create_directory(path);
     put_files(path, good);
   };
-  change(path, "UPDATE record SET bytes = x'00' WHERE name = CAST('sclient' AS BLOB)");
-  expect("record number 5 does not match its checksum");
-  change(path, "DELETE FROM record WHERE name = CAST('sclient' AS BLOB)");
-  expect("do not add up");
-  change(path, "DELETE FROM record WHERE substr(name, 1, 1) = CAST('p' AS BLOB)");
-  expect("do not add up");
-  change(path, "UPDATE record SET generation = 0 WHERE name = CAST('c' AS BLOB)");
-  expect("do not add up");
-  change(path, "UPDATE cell SET value = x'00' WHERE key = CAST('key9' AS BLOB)");
-  expect("large key number 1 does not match its checksum");
-  change(path, "DELETE FROM cell WHERE key = CAST('key9' AS BLOB)");
-  expect("do not add up");
+  change(path, "UPDATE metadata SET bytes = x'00' WHERE name = CAST('sclient' AS BLOB)");
+  expect("metadata row 5 does not match its checksum");
+  change(path, "DELETE FROM metadata WHERE name = CAST('sclient' AS BLOB)");
+  expect("do not match the stored digest");
+  change(path, "DELETE FROM metadata WHERE substr(name, 1, 1) = CAST('p' AS BLOB)");
+  expect("do not match the stored digest");
+  change(path, "UPDATE metadata SET generation = 0 WHERE name = CAST('c' AS BLOB)");
+  expect("do not match the stored digest");
+  change(path, "UPDATE large_value SET value = x'00' WHERE key = CAST('key9' AS BLOB)");
+  expect("large_value row 1 does not match its checksum");
+  change(path, "DELETE FROM large_value WHERE key = CAST('key9' AS BLOB)");
+  expect("do not match the stored digest");
   change(path, "UPDATE run SET bytes = x'00'");
   expect("part 0 of run 1 does not match its checksum");
   change(path, "UPDATE run SET number = 3 WHERE number = 2");
@@ -272,17 +272,21 @@ TEST_CASE(
   change(path, "UPDATE run SET writes = 9 WHERE number = 2");
   expect("part 0 of run 2 does not match its checksum");
   change(path, "DELETE FROM run WHERE part = 1");
-  expect("do not add up");
-  change(path, "UPDATE head SET generation = 2");
-  expect("head row does not match");
-  change(path, "DELETE FROM head");
-  expect("head row is missing");
+  expect("do not match the stored digest");
+  change(path, "UPDATE snapshot SET generation = 2");
+  expect("snapshot row does not match");
+  change(path, "DELETE FROM snapshot");
+  expect("snapshot row is missing");
   change(path, "CREATE TABLE more(a)");
-  expect("tables are not those");
+  expect("schema is not that of");
   change(path, "PRAGMA user_version=9");
-  expect("has format 9, and this graftd knows format 6 only; start the graftd that wrote it");
+  expect(
+      "has format 9, but this version of graftd supports format 6 only; use the graftd version "
+      "that wrote it");
   change(path, "PRAGMA user_version=3");
-  expect("has format 3, and this graftd knows format 6 only; start the graftd that wrote it");
+  expect(
+      "has format 3, but this version of graftd supports format 6 only; use the graftd version "
+      "that wrote it");
   put_bytes(path + "/state.db", "");
   expect("header");
   expect("is an old copy", {{504}, {2}, {1}});

@@ -362,8 +362,7 @@ TEST_CASE("the verdicts are told as JSON and as a table") {
   const std::string json = viz::checks_json(story.checker(), 42);
   CHECK(json.find(R"({"name":"election-safety","title":"Election safety","verdict":"violated")") !=
         std::string::npos);
-  CHECK(json.find(R"("upto":42,"missing":"","witnesses":["n1/1/6","n3/1/2"])") !=
-        std::string::npos);
+  CHECK(json.find(R"("upto":42,"missing":"","evidence":["n1/1/6","n3/1/2"])") != std::string::npos);
   CHECK(viz::checks_table(story.checker()).find("Election safety         violated") !=
         std::string::npos);
 }

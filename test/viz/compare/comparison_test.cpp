@@ -57,10 +57,10 @@ TEST_CASE("a run is the same as itself") {
   CHECK(row_of(comparison, "leaders").one == "1 are the same");
   CHECK(row_of(comparison, "nodes").one == "3");
   CHECK(row_of(comparison, "leaders elected").one == "1");
-  CHECK(row_of(comparison, "committed up to").one == "2");
-  CHECK(row_of(comparison, "answers ok").one == "1");
-  CHECK(row_of(comparison, "answers of another kind").one == "1");
-  CHECK(row_of(comparison, "half answered within").one == "2.5 ms");
+  CHECK(row_of(comparison, "commit index").one == "2");
+  CHECK(row_of(comparison, "ok responses").one == "1");
+  CHECK(row_of(comparison, "other responses").one == "1");
+  CHECK(row_of(comparison, "p50 latency").one == "2.5 ms");
 }
 
 TEST_CASE("the first entry that differs is told with its events, clocks are not a difference") {
@@ -78,7 +78,7 @@ TEST_CASE("the first entry that differs is told with its events, clocks are not 
   CHECK(row_of(comparison, "leaders").same);
   const viz::ComparedRow& row = row_of(comparison, "applied entries: after 1 the same");
   CHECK_FALSE(row.same);
-  CHECK(row.one.starts_with("another entry 2, +0.0"));
+  CHECK(row.one.starts_with("different entry 2, +0.0"));
   CHECK(row.one_id.starts_with("n1/1/"));
   CHECK(row.other_id.starts_with("n1/1/"));
 }
@@ -127,7 +127,7 @@ TEST_CASE("runs without a leader or an event are compared all the same") {
   const viz::Comparison comparison = compare(story, Story());
   CHECK(comparison.same_histories);
   CHECK_FALSE(row_of(comparison, "nodes").same);
-  CHECK(row_of(comparison, "half answered within").one == "none");
+  CHECK(row_of(comparison, "p50 latency").one == "none");
 }
 
 }  // namespace graftd::test

@@ -102,7 +102,7 @@ TEST_CASE("a leader that others went on following did not stop when one of them 
              {"23:22:24 raft: Failed to contact 10.0.0.27:8300 in 500.180874ms",
               "23:22:25 raft: Failed to contact 10.0.0.27:8300 in 1.377619567s"});
   const ReadLogs read = read_logs({{"all.log", log}});
-  CHECK(heads(read) == Heads{"c27 was cut off. c28 kept leading."});
+  CHECK(heads(read) == Heads{"c27 was partitioned. c28 remained the leader."});
   REQUIRE(read.story.incidents.size() == 1);
   CHECK(to_text(read.story.incidents.front()).find("c15 and c19 refused.") != std::string::npos);
 }
@@ -131,7 +131,7 @@ TEST_CASE("a leader alone tells whom it does not reach any more") {
                   "18:02:03.712raft: failed to contact: server-id=vault-1 time=7.432150051s",
                   "18:02:06.597raft: failed to heartbeat to: peer=10.42.1.58:8201 error=\"dial tcp "
                   "10.42.1.58:8201: i/o timeout\""})}});
-  CHECK(heads(read) == Heads{"10.42.1.58:8201 was not reached. vault-0 kept leading."});
+  CHECK(heads(read) == Heads{"10.42.1.58:8201 was unreachable. vault-0 remained the leader."});
 }
 
 TEST_CASE("a follower was down from when its leader lost it, and not from its next start on") {
@@ -150,5 +150,5 @@ TEST_CASE("a follower was down from when its leader lost it, and not from its ne
       "03:00:00.178 " + begins, follows, "03:10:30.178 " + begins};
   const ReadLogs read =
       read_logs({{"a.log", text_log("", leader)}, {"c.log", text_log("", follower)}});
-  CHECK(heads(read) == Heads{"c was down for 30 s. a kept leading."});
+  CHECK(heads(read) == Heads{"c was down for 30 s. a remained the leader."});
 }

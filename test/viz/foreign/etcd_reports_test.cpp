@@ -75,7 +75,7 @@ TEST_CASE("members that wait long for a leader did not stand still") {
   const ReadLogs read = read_logs({{"a.log", a}, {"b.log", b}});
   REQUIRE(read.story.incidents.size() == 1);
   const viz::story::Incident& incident = read.story.incidents.front();
-  CHECK_FALSE(has(to_text(incident), "stood still"));
+  CHECK_FALSE(has(to_text(incident), "paused"));
   CHECK(incident.leader == "a");
   CHECK(incident.no_writes_us.value_or(0) > 7'000'000);
 }
@@ -113,7 +113,7 @@ TEST_CASE("when the leader and another member stand still, no write is confirmed
   const ReadLogs read = read_logs({{"a.log", a}, {"b.log", b}, {"c.log", c}});
   REQUIRE(read.story.incidents.size() == 1);
   const viz::story::Incident& incident = read.story.incidents.front();
-  CHECK(incident.kind == "majority-lost");
+  CHECK(incident.kind == "quorum-lost");
   CHECK(incident.members == std::vector<std::string>{"c", "b"});
   CHECK(incident.no_writes_us.value_or(0) > 5'000'000);
 }
@@ -133,13 +133,13 @@ TEST_CASE("a stuck write, or one silent peer, does not say that a process stood 
           .empty());
   for (const std::string& head :
        heads({{"a.log", follows + silent("10:05:00.000", "cc") + found("10:05:00.100", "cc")}})) {
-    CHECK_FALSE(has(head, "a stood still"));
+    CHECK_FALSE(has(head, "a was paused"));
   }
 }
 
 // etcd-io/etcd#5550
 TEST_CASE("a member that was removed says so when it ends") {
-  const Heads told = {"a ended: the member has been permanently removed from the cluster."};
+  const Heads told = {"a exited: the member has been permanently removed from the cluster."};
   CHECK(heads({{"a.log",
                 line_at(
                     "09:58:00.926",
@@ -159,7 +159,7 @@ TEST_CASE("a journal tells no level, and the last words of a process are known w
       "tocommit(5588980) is out of range [lastIndex(3)]. Was the raft log corrupted, truncated, or "
       "lost?\n";
   CHECK(heads({{"journal.txt", begin + words + begin + "panic: " + words}}) ==
-        Heads{"node-1 ended: tocommit(5588980) is out of range [lastIndex(3)]."});
+        Heads{"node-1 exited: tocommit(5588980) is out of range [lastIndex(3)]."});
 }
 
 // etcd-io/etcd#12610
@@ -171,8 +171,8 @@ TEST_CASE("the times of a single log stay as they are in it") {
   const std::vector<std::string> told = told_by(read_logs({{"a.log", log}}));
   REQUIRE(told.size() == 1);
   CHECK(told.front().starts_with("2021-01-08T11:38:38.893Z a "));
-  CHECK(has(about(log), " 11 s ahead; no times were moved.\n") !=
-        has(about(log), " 11 s behind; no times were moved.\n"));
+  CHECK(has(about(log), " 11 s ahead; no timestamps were corrected.\n") !=
+        has(about(log), " 11 s behind; no timestamps were corrected.\n"));
 }
 
 // etcd-io/etcd#10000
@@ -180,6 +180,6 @@ TEST_CASE("of the rules that were looked at, those that were broken are named") 
   const std::string checks = about(line_at("10:00:00.000", "aa became candidate at term 5") +
                                    line_at("13:00:00.000", "aa became candidate at term 4"));
   CHECK(has(checks,
-            "Checked, and broken as said: terms that never fall. Checked, and not broken: one vote "
-            "a term. Not checked"));
+            "Invariants violated (see the incidents): terms never decrease. Invariants that hold: "
+            "one vote per term. Not checked"));
 }

@@ -138,11 +138,11 @@ TEST_CASE("members that begin anew without a farewell were down, and nobody know
                                     {"b.log", log("bb", "19:11:48.631")},
                                     {"c.log", log("cc", "19:11:48.814")}};
   CHECK(heads_of_excerpts(all) ==
-        Heads{"All three nodes were down. No write could be confirmed for at least "
+        Heads{"All three nodes were down. Writes were unavailable for at least "
               "0.69 s."});
   const std::string back = excerpt_at("19:11:48.900", "raft.node: bb elected leader aa at term 2");
   CHECK(heads_of_excerpts({{"b.log", log("bb", "19:11:48.631") + back}}) ==
-        Heads{"b was started again. aa kept leading."});
+        Heads{"b was restarted. aa remained the leader."});
 }
 
 TEST_CASE("a full database is one incident, until the alarm is lifted") {
@@ -157,7 +157,7 @@ TEST_CASE("a full database is one incident, until the alarm is lifted") {
   CHECK_FALSE(open.story.incidents.front().to);
   CHECK(
       heads_of_excerpts({{"a.log", raised + excerpt_at("19:14:19.677", "alarm disarmed", who)}}) ==
-      Heads{"The database was full. New data was refused for 12 s."});
+      Heads{"The database was full. New data was rejected for 12 s."});
 }
 
 TEST_CASE("lines of several members in one file that name nobody are nobody's") {

@@ -72,7 +72,7 @@ TEST_CASE("the log of a node of graftd tells who led, who was lost, and who was 
   }
   CHECK(story.find("leader-stopped: node0 stopped. Meanwhile node1 took over.\n") !=
         std::string::npos);
-  CHECK(story.find("leader-told-to-end: node2 was told to end. ") != std::string::npos);
+  CHECK(story.find("leader-shutdown: node2 was shut down. ") != std::string::npos);
 }
 
 TEST_CASE("with -log-format json it is the same") {
@@ -93,7 +93,7 @@ TEST_CASE("a log of graftd tells who founded the cluster, and no duration that i
       "and node0 and node2 voted for it\n";
   const ReadLogs read = read_logs({{"node0.err", log}});
   REQUIRE(read.story.incidents.size() == 3);
-  CHECK(to_text(read.story.incidents.back().head) == "node0 founded the cluster.");
+  CHECK(to_text(read.story.incidents.back().head) == "node0 bootstrapped the cluster.");
   CHECK_FALSE(read.story.incidents.front().cost_known);
   CHECK(to_text(read.story.incidents.front().head).ends_with(" node0 took over."));
 }

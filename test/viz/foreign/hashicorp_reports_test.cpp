@@ -65,10 +65,10 @@ TEST_CASE("servers of Vault that all call themselves [::]:8201 are told apart") 
        "10:14:07.011Z [INFO]  storage.raft: entering leader state: leader=\"Node at [::]:8201 "
        "[Leader]\""});
   const ReadLogs read = read_logs({{"vault-0.log", old_leader}, {"vault-1.log", new_leader}});
-  CHECK(kinds(read) == Words{"leader-elected", "leader-told-to-end"});
+  CHECK(kinds(read) == Words{"leader-elected", "leader-shutdown"});
   REQUIRE_FALSE(read.story.incidents.empty());
   CHECK(to_text(read.story.incidents.front().head) ==
-        "vault-0 was told to end. vault-1 took over after 6.4 s.");
+        "vault-0 was shut down. vault-1 took over after 6.4 s.");
 }
 
 // hashicorp/consul#1674
@@ -134,5 +134,5 @@ TEST_CASE("a server of before 2020 that caught a signal was told to end") {
       {"20:02:30 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 2",
        "20:02:30 [INFO] raft: Node at 10.0.0.1:8300 [Leader] entering Leader state",
        "20:12:30 [INFO] agent: Caught signal:  terminated"});
-  CHECK(kinds(read_logs({{"a.log", log}})) == Words{"leader-elected", "leader-told-to-end"});
+  CHECK(kinds(read_logs({{"a.log", log}})) == Words{"leader-elected", "leader-shutdown"});
 }

@@ -40,7 +40,7 @@ void cut_before(std::string& text, const std::string& words) {
 
 TEST_CASE("who joins tells of no election: its cluster was led before") {
   std::vector<LogFile> files = recorded_logs("member-changed");
-  const Heads told = {"node3 joined.", "node3 was removed, as asked."};
+  const Heads told = {"node3 joined.", "node3 was removed on request."};
   CHECK(heads_of_pieces({files.at(3)}) == told);
   for (LogFile& file : files) {
     cut_before(file.text, "17239015190271179031");  // the first list with node3

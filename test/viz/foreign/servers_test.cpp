@@ -87,7 +87,7 @@ TEST_CASE("a leader that heard too few did not stand still, and is elected again
        "56.840 INFO entering leader state: leader=\"Node at 10.9.0.10:8300 [Leader]\""});
   CHECK(heads_of_servers(read_logs({{"a.log", log}})) ==
         std::vector<std::string>{
-            "a and the others did not hear each other. a was elected again after 2.1 s."});
+            "a lost contact with the other nodes. a was elected again after 2.1 s."});
 }
 
 // c was stopped from 04.953 to 10.959. As JSON, nobody says who it is.
@@ -129,5 +129,5 @@ TEST_CASE("servers that never say their address are told apart, and a leader tha
   CHECK(read.missing.empty());
   CHECK(read.story.members.size() == 3);
   CHECK(heads_of_servers(read) ==
-        std::vector<std::string>{"c stood still. b took over after 4.0 s."});
+        std::vector<std::string>{"c was paused. b took over after 4.0 s."});
 }

@@ -35,7 +35,7 @@ bool holds(const std::vector<std::string>& names, const std::string& name) {
 }
 
 bool is_beginning(const Incident& incident) {
-  return incident.kind == "first-election" || incident.kind == "cluster-founded";
+  return incident.kind == "first-election" || incident.kind == "cluster-bootstrapped";
 }
 
 // What was done, and the kinds of incident that it may be told as.
@@ -46,11 +46,11 @@ struct Deed {
 
 const std::vector<Deed>& deeds() {
   static const std::vector<Deed> all = {
-      {"killed with SIGKILL", {"leader-stopped", "follower-away", "majority-lost"}},
-      {"stopped with SIGSTOP", {"leader-stood-still"}},
+      {"killed with SIGKILL", {"leader-stopped", "follower-unavailable", "quorum-lost"}},
+      {"stopped with SIGSTOP", {"leader-paused"}},
       {"asked to add as a member", {"member-added"}},
       {"asked to remove as a member", {"member-removed"}},
-      {"asked to hand over leadership", {"leader-handed-over"}},
+      {"asked to hand over leadership", {"leader-transferred"}},
       {"each fdatasync made to take 1.6 s longer", {"leader-disk-slow"}}};
   return all;
 }

@@ -133,7 +133,8 @@ TEST_CASE("a few bytes of gzip do not become work for seconds") {
   const std::string bomb = gzip(std::string(40 << 20, '{'));
   REQUIRE(bomb.size() < 50'000);
   const Intake refused = ingest.take(bomb, "gzip", "", start_us);
-  CHECK(refused.too_large.find("nothing was read, send less at once") != std::string::npos);
+  CHECK(refused.too_large.find("nothing was ingested, so send smaller batches") !=
+        std::string::npos);
   CHECK(refused.events.empty());
   CHECK_FALSE(refused.empty);
 }
@@ -150,7 +151,8 @@ TEST_CASE("a body of too many lines is read up to the limit, in parts") {
   while (ingest.read_on(*opened, 100'000, start_us)) {
   }
   CHECK(opened->intake.malformed == viz::body_lines_max);
-  CHECK(opened->intake.too_large.find("send fewer at once") != std::string::npos);
+  CHECK(opened->intake.too_large.find("the rest was dropped, so send smaller batches") !=
+        std::string::npos);
   body.resize(body.size() - 3);
   CHECK(take(ingest, body).too_large.empty());
 }

@@ -82,7 +82,7 @@ TEST_CASE("the logs of three nodes of the seed give three nodes with role and te
   CHECK(record.view().voters().size() == 3);
   CHECK(record.view().violations().empty());
   CHECK(verdict(record, start_us) ==
-        "No writes go through. 3 of 3 nodes are down · 0 of 3 up · 6 committed");
+        "Writes are unavailable. 3 of 3 nodes are down · 0 of 3 up · 6 committed");
 }
 
 TEST_CASE("while the seed runs, its leader is named") {
@@ -99,7 +99,7 @@ TEST_CASE("while the seed runs, its leader is named") {
   record.settle(start_us + 100'000);
   CHECK(record.view().nodes().at("node2").role == "leader");
   CHECK(verdict(record, start_us + 5'000'000) ==
-        "All is well. node2 leads · 1 of 1 up · 0 committed");
+        "All is well. node2 is the leader · 1 of 1 up · 0 committed");
 }
 
 TEST_CASE("what was read between the lines is marked as inferred") {
@@ -158,7 +158,8 @@ TEST_CASE("Consul's lines tell who leads, since which term, and how far a snapsh
   CHECK(nodes.at("consul2").leader == "consul1");
   CHECK(nodes.at("consul3").leader == "consul1");
   CHECK(nodes.at("consul3").last == 8189);
-  CHECK(verdict(record, start_us) == "All is well. consul1 leads · 3 of 3 up · 8192 committed");
+  CHECK(verdict(record, start_us) ==
+        "All is well. consul1 is the leader · 3 of 3 up · 8192 committed");
 }
 
 TEST_CASE("a record that begins in the middle shows who leads by what only a leader says") {
@@ -197,7 +198,7 @@ TEST_CASE("a log in which nothing is written for hours is no node that is gone")
   logs.tell("a", "entering leader state");
   constexpr std::int64_t hours_us = 10'000'000'000;
   CHECK(verdict(logs.record, start_us + hours_us) ==
-        "All is well. a leads · 1 of 1 up · 0 committed");
+        "All is well. a is the leader · 1 of 1 up · 0 committed");
 }
 
 TEST_CASE("what a log says of another node is an event of that node") {
@@ -210,7 +211,7 @@ TEST_CASE("what a log says of another node is an event of that node") {
     CHECK(logs.node("b").vote == "a");
     CHECK(logs.node("b").term == 2);
     CHECK(logs.last().at("type") == "vote");
-    CHECK(logs.last().at("text") == "b voted for a in term 2, says a");
+    CHECK(logs.last().at("text") == "b voted for a in term 2, according to a");
     logs.tell("a", "vote granted", R"("from":"b","term":2,"tally":2)");
     CHECK(logs.record.journal().next() == before + 3);  // the second time it is no news
   }

@@ -25,43 +25,44 @@ TEST_CASE("clients say what they call and hear") {
   CHECK(said("client3", "op.invoke", R"("op":"8","kind":"get","key":"k")") ==
         "client3 calls get k");
   CHECK(said("client3", "op.return", R"("op":"8","status":"ok","val":"v")") ==
-        "client3 hears ok = v");
-  CHECK(said("client3", "op.return", R"("op":"7","status":"unknown")") == "client3 hears unknown");
+        "client3 receives ok = v");
+  CHECK(said("client3", "op.return", R"("op":"7","status":"unknown")") ==
+        "client3 receives unknown");
 }
 
 TEST_CASE("a read asks first, and is confirmed by names") {
-  CHECK(said("n1", "read.index", R"("index":9,"heard":[])") ==
-        "n1 asks whether it may still read at 9");
-  CHECK(said("n1", "read.index", R"("index":9,"heard":["n2","n3"])") ==
+  CHECK(said("n1", "read.index", R"("index":9,"acks":[])") ==
+        "n1 confirms its leadership for a read at 9");
+  CHECK(said("n1", "read.index", R"("index":9,"acks":["n2","n3"])") ==
         "n1 may read at 9: n2, n3 confirmed it");
 }
 
 TEST_CASE("what is not told is a question mark, and an unknown type is named") {
-  CHECK(said("n1", "op.return", "") == "n1 hears ?");
-  CHECK(said("n1", "read.index", "") == "n1 asks whether it may still read at ?");
-  CHECK(said("n1", "new.thing", "") == "n1 tells new.thing");
+  CHECK(said("n1", "op.return", "") == "n1 receives ?");
+  CHECK(said("n1", "read.index", "") == "n1 confirms its leadership for a read at ?");
+  CHECK(said("n1", "new.thing", "") == "n1 emits new.thing");
 }
 
 TEST_CASE("what snapshots do is told, and times are as exact as people need them") {
   CHECK(said("n1", "snap.begin", R"("index":9)") == "n1 begins a snapshot up to 9");
   CHECK(said("n1", "snap.end", R"("index":9,"us":1234)") ==
-        "n1 has a snapshot up to 9, after 1.2 ms");
+        "n1 completes a snapshot up to 9, after 1.2 ms");
   CHECK(said("n1", "snap.install", R"("index":9,"from":"n2")") ==
-        "n1 takes the state up to 9 from n2");
+        "n1 installs a snapshot up to 9 from n2");
   CHECK(said("n1", "log.compact", R"("to":7)") ==
-        "n1 forgets its log up to 7, which a snapshot has");
-  CHECK(said("n1", "client.resp", R"("status":"ok","us":245987)") == "n1 answers ok in 245 ms");
-  CHECK(said("n1", "client.resp", R"("status":"ok","us":40)") == "n1 answers ok in 40 us");
-  CHECK(said("n1", "client.resp", R"("status":"ok","us":12345678)") == "n1 answers ok in 12.3 s");
+        "n1 compacts its log up to 7, covered by a snapshot");
+  CHECK(said("n1", "client.resp", R"("status":"ok","us":245987)") == "n1 responds ok in 245 ms");
+  CHECK(said("n1", "client.resp", R"("status":"ok","us":40)") == "n1 responds ok in 40 us");
+  CHECK(said("n1", "client.resp", R"("status":"ok","us":12345678)") == "n1 responds ok in 12.3 s");
 }
 
 TEST_CASE("entries and the answers to them are told by what they say, not by their kind") {
   CHECK(said("n1", "msg.send", R"("to":"n2","kind":"AppendEntries","n":1,"prev_index":9)") ==
         "n1 sends to n2: 1 entry after 9");
   CHECK(said("n1", "msg.recv", R"("from":"n2","kind":"AppendEntriesReply","ok":true,"match":9)") ==
-        "n1 receives from n2: has all up to 9");
+        "n1 receives from n2: matches up to 9");
   CHECK(said("n1", "msg.recv", R"("from":"n2","kind":"AppendEntriesReply","ok":false,"hint":3)") ==
-        "n1 receives from n2: refuses entries, try from 3");
+        "n1 receives from n2: rejects entries, retry from 3");
 }
 
 TEST_CASE("a fault is told with whom it is done to, and how much") {
@@ -69,13 +70,13 @@ TEST_CASE("a fault is told with whom it is done to, and how much") {
     return said("chaos", "fault.begin", "\"kind\":\"" + kind + "\",\"params\":{" + params + "}");
   };
   CHECK(fault("partition", R"("node":"n1","peer":"n2")") ==
-        "chaos fault begins: n1 cut off from n2");
+        "chaos fault begins: n1 partitioned from n2");
   CHECK(fault("isolate", R"("node":"n1","peer":"*","direction":"both","drop":"1.000000")") ==
-        "chaos fault begins: n1 cut off");
+        "chaos fault begins: n1 partitioned");
   CHECK(fault("partition", R"("node":"n1","peer":"n2","direction":"in")") ==
-        "chaos fault begins: n2 unheard by n1");
+        "chaos fault begins: n2 cannot reach n1");
   CHECK(fault("partition", R"("node":"n1","peer":"*","direction":"out")") ==
-        "chaos fault begins: n1 unheard by every peer");
+        "chaos fault begins: n1 cannot reach any peer");
   CHECK(fault("delay", R"("node":"n1","peer":"*","delay_us":"50000","jitter_us":"1500")") ==
         "chaos fault begins: messages of n1 50 ms ± 1.5 ms late");
   CHECK(fault("loss", R"("node":"n1","peer":"n2","direction":"out","drop":"0.3","rpc":"vote")") ==

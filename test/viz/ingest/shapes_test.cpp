@@ -210,7 +210,7 @@ TEST_CASE("an event of a newer version is kept as it is") {
   const auto event =
       only_event(R"({"v":9,"node":"n","inc":1,"seq":1,"type":"future.thing","d":{"x":1}})");
   CHECK(event.type == "future.thing");
-  CHECK(event.text == "n tells future.thing");
+  CHECK(event.text == "n emits future.thing");
 }
 
 TEST_CASE("members beyond the limit are refused and counted") {

@@ -205,13 +205,13 @@ TEST_CASE("two vizors do not keep their records in one directory") {
   const Directory directory;
   const EventFiles files({.directory = directory.text});
   CHECK_THROWS_WITH_AS(EventFiles({.directory = directory.text}),
-                       doctest::Contains("another vizor keeps its record in"),
+                       doctest::Contains("another vizor is using"),
                        std::runtime_error);
 }
 
 TEST_CASE("a directory that cannot be used is named") {
   CHECK_THROWS_WITH_AS(EventFiles({.directory = "/dev/null/x"}),
-                       doctest::Contains("cannot make the directory /dev/null/x"),
+                       doctest::Contains("cannot create the directory /dev/null/x"),
                        std::runtime_error);
 }
 
@@ -230,11 +230,11 @@ TEST_CASE("a full disk costs what does not fit, is told once, and is forgotten w
   }
   CHECK(files.lost() == 3);
   REQUIRE(said.size() == 1);
-  CHECK(said[0].find("cannot keep the record in " + directory.text) == 0);
+  CHECK(said[0].find("cannot store events in " + directory.text) == 0);
   files.append("\"after\"", "", 6);
   files.close(6);
   REQUIRE(said.size() == 2);
-  CHECK(said[1].find("3 lines are missing") != std::string::npos);
+  CHECK(said[1].find("3 lines were not stored") != std::string::npos);
   // Nothing is left of the line that was cut off.
   CHECK(kept(files) ==
         std::vector<std::string>{"0  " + document, "1  " + document, "6  \"after\""});

@@ -69,7 +69,7 @@ struct Told {
 TEST_CASE("what the others say of a killed node counts at once") {
   Told told;
   told.pass(3000 * ms);
-  CHECK(told.head() == "All is well. node0 leads.");
+  CHECK(told.head() == "All is well. node0 is the leader.");
   for (const char* node : {"node1", "node2"}) {
     told.tell(node, "peer.conn", R"("peer":"node0","state":"down")");
     told.tell(
@@ -88,9 +88,9 @@ TEST_CASE("silence is counted by the clocks of the nodes, whatever vizor's shows
     CAPTURE(behind_us);
     Told told(behind_us);
     told.pass(3000 * ms);
-    CHECK(told.head() == "All is well. node0 leads.");
+    CHECK(told.head() == "All is well. node0 is the leader.");
     told.pass(3000 * ms, "node2");
-    CHECK(told.head() == "node2 is not heard any more. node0 leads.");
+    CHECK(told.head() == "node2 is not responding. node0 is the leader.");
   }
 }
 
@@ -111,7 +111,8 @@ TEST_CASE("a record that has ended tells no silence") {
                         .details = R"("to":"leader","votes":["node0","node1"])"}));
   record.end_replay();
   const auto state = parse(record.state(start_us + 3'600'000 * ms)).as_object();
-  CHECK(state.at("verdict").at("text") == "All was well. node1 led · 3 of 3 up · 0 committed");
+  CHECK(state.at("verdict").at("text") ==
+        "All was well. node1 was the leader · 3 of 3 up · 0 committed");
 }
 
 TEST_CASE("log lines of another program tell who leads, and what is new in them once") {

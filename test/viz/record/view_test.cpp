@@ -194,10 +194,10 @@ TEST_CASE("faults are open from begin to end") {
             .at("verdict")
             .at("text")
             .as_string()
-            .ends_with("partition in force"));
+            .ends_with("partition active"));
   CHECK(story.view.nodes().size() == 3);
   const auto state = parse(viz::state_json(story.view, start_us)).as_object();
-  CHECK(state.at("faults").as_array().at(0).at("text") == "node1 cut off");
+  CHECK(state.at("faults").as_array().at(0).at("text") == "node1 partitioned");
   story.tell("chaos", "fault.end", 0, R"("id":"f1","kind":"partition")");
   CHECK(story.view.faults().empty());
 }
@@ -221,7 +221,7 @@ TEST_CASE("a fault that a node and its maker tell of is one, with names for addr
     CAPTURE(maker_first);
     story.tell(maker_first ? "chaos" : "node1", "fault.begin", 0, maker_first ? by_maker : by_node);
     story.tell(maker_first ? "node1" : "chaos", "fault.begin", 0, maker_first ? by_node : by_maker);
-    CHECK(shown() == "node1 cut off from node0;");
+    CHECK(shown() == "node1 partitioned from node0;");
     // One of another node may have the same name.
     story.tell("node0", "fault.begin", 0, R"("id":"f1","kind":"delay","params":{"delay_us":"9"})");
     CHECK(story.view.faults().size() == 2);
@@ -250,13 +250,13 @@ TEST_CASE("a fault that its maker and its node tell of is one") {
   SUBCASE("whoever tells it first") {
     carry_out("fault.begin", "node1");
     make("fault.begin", "node1");
-    CHECK(told() == "isolate node1 node1 cut off;");
+    CHECK(told() == "isolate node1 node1 partitioned;");
     carry_out("fault.end", "node1");
     CHECK(told().empty());
     make("fault.end", "node1");
     make("fault.begin", "node1");
     carry_out("fault.begin", "node1");
-    CHECK(told() == "isolate node1 node1 cut off;");
+    CHECK(told() == "isolate node1 node1 partitioned;");
     make("fault.end", "node1");
     CHECK(told().empty());
   }
@@ -265,9 +265,9 @@ TEST_CASE("a fault that its maker and its node tell of is one") {
     make("fault.begin", "node1");
     carry_out("fault.begin", "node2");
     make("fault.begin", "node2");
-    CHECK(told() == "isolate node1 node1 cut off;isolate node2 node2 cut off;");
+    CHECK(told() == "isolate node1 node1 partitioned;isolate node2 node2 partitioned;");
     make("fault.end", "node1");
-    CHECK(told() == "isolate node2 node2 cut off;");
+    CHECK(told() == "isolate node2 node2 partitioned;");
   }
   SUBCASE("it ends with the process that carries it out") {
     carry_out("fault.begin", "node1");

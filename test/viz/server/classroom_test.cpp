@@ -41,13 +41,13 @@ TEST_CASE("pages command the cluster of the lessons, and its events come into th
   CHECK(holds(vizor, 1));
   CHECK(body_of(vizor.get("/api/lessons")) == R"({"lessons":[{"id":"one"}]})"
                                               "\n");
-  CHECK(body_of(vizor.post("/api/command", R"({"do":"add"})")) == R"({"do":"add"})"
-                                                                  "\n");
+  CHECK(body_of(vizor.post("/api/command", R"({"action":"add"})")) == R"({"action":"add"})"
+                                                                      "\n");
   CHECK(status_of(vizor.get("/api/command")) == 405);
 }
 
 TEST_CASE("without lessons vizor says how to begin them, and takes no commands") {
   const Vizor vizor;
   CHECK(body_of(vizor.get("/api/lessons")).find("graftd vizor lessons") != std::string::npos);
-  CHECK(status_of(vizor.post("/api/command", R"({"do":"add"})")) == 403);
+  CHECK(status_of(vizor.post("/api/command", R"({"action":"add"})")) == 403);
 }

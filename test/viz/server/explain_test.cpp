@@ -67,7 +67,7 @@ TEST_CASE("dropped logs are answered with their story, and then their events") {
   const boost::json::object head = parse(lines[0]).as_object();
   CHECK(head.at("source") == "1 file of etcd");
   CHECK(head.at("lines") == 4);
-  CHECK(head.at("not_understood") == 1);
+  CHECK(head.at("unparsed") == 1);
   CHECK(head.at("story").as_object().contains("incidents"));
   const boost::json::object event = parse(lines[2]).as_object();
   CHECK(event.at("type") == "role.change");
@@ -116,7 +116,7 @@ TEST_CASE("the rules that logs can carry are told as vizor's own checks") {
   };
   const boost::json::array foreign = checks_in(log_text);
   REQUIRE(foreign.size() == 5);
-  CHECK(foreign.at(0).at("title") == "one leader a term");
+  CHECK(foreign.at(0).at("title") == "one leader per term");
   CHECK(foreign.at(0).at("verdict") == "holds");
   CHECK(foreign.at(4).at("verdict") == "unknown");
   CHECK(checks_in(own + "\n").size() > 5);
@@ -127,7 +127,7 @@ TEST_CASE("what is no log is answered with a sentence that says so") {
   for (const char* text : {"", "hello\n"}) {
     const std::string answer = posted(vizor, form_of({{"notes.txt", text}}));
     CHECK(status_of(answer) == 400);
-    CHECK(body_of(answer).find("no line in notes.txt is of a log that is known here") !=
+    CHECK(body_of(answer).find("no recognized log lines in notes.txt; expected logs of") !=
           std::string::npos);
   }
 }

@@ -165,9 +165,9 @@ TEST_CASE_FIXTURE(OwnGate, "a login ends") {
 }
 
 TEST_CASE_FIXTURE(OwnGate, "a wrong line is told by its number, and the others count") {
-  write("# people\nbob look secret-bob\n" + line("ada", Right::look));
+  write("# people\nbob view secret-bob\n" + line("ada", Right::look));
   gate.advance(Gate::read_every_us);
-  CHECK(said.back().ends_with(": 1; line 2 is not NAME RIGHT SHA256, and does not count"));
+  CHECK(said.back().ends_with(": 1; line 2 is not NAME PERMISSION SHA256 and is ignored"));
   CHECK(gate.log_in({}, "secret-ada"));
   CHECK_FALSE(gate.log_in({}, "secret-bob"));
 }
@@ -178,11 +178,12 @@ TEST_CASE_FIXTURE(OwnGate, "a flood of refusals is counted, and hides no login")
     gate.log_in({.remote = "10.0.0.9:5"}, "guess");
   }
   CHECK(said.size() == Gate::lines_per_minute_max);
-  CHECK(said.back() == "audit: a stranger from 10.0.0.9:5 was refused /login");
+  CHECK(said.back() == "audit: an unauthenticated client from 10.0.0.9:5 was denied /login");
   logged_in("ada");
   CHECK(said.back() == "audit: ada from 10.0.0.1:5 was allowed /login");
   gate.advance(60'000'000);
-  CHECK(said.back() == "audit: in the last minute 940 more were refused, and 0 more allowed");
+  CHECK(said.back() ==
+        "audit: in the last minute 940 more requests were denied and 0 more allowed");
   CHECK(gate.refusals() == 1000);
 }
 

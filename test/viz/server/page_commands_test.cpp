@@ -77,30 +77,32 @@ const std::string started =
 
 TEST_CASE("each command of a page is a line of graftd chaos or graftd client") {
   const viz::View view = two_nodes();
-  CHECK(line_of(R"({"do":"kill","node":"n1"})", view) == "chaos kill -on node:127.0.0.1:11000");
-  CHECK(line_of(R"({"do":"pause","node":"n2"})", view) == "chaos pause -on node:[::1]:11001");
-  CHECK(line_of(R"({"do":"resume","node":"n1"})", view) == "chaos resume -on node:127.0.0.1:11000");
-  CHECK(line_of(R"({"do":"isolate","node":"n1"})", view) ==
+  CHECK(line_of(R"({"action":"kill","node":"n1"})", view) == "chaos kill -on node:127.0.0.1:11000");
+  CHECK(line_of(R"({"action":"pause","node":"n2"})", view) == "chaos pause -on node:[::1]:11001");
+  CHECK(line_of(R"({"action":"resume","node":"n1"})", view) ==
+        "chaos resume -on node:127.0.0.1:11000");
+  CHECK(line_of(R"({"action":"isolate","node":"n1"})", view) ==
         "chaos isolate -on node:127.0.0.1:11000");
-  CHECK(line_of(R"({"do":"cut","node":"n1","peer":"n2"})", view) ==
+  CHECK(line_of(R"({"action":"cut","node":"n1","peer":"n2"})", view) ==
         "chaos partition n2 -on node:127.0.0.1:11000");
-  CHECK(line_of(R"({"do":"delay","node":"n1","time":"200ms"})", view) ==
+  CHECK(line_of(R"({"action":"delay","node":"n1","time":"200ms"})", view) ==
         "chaos delay 200ms -on node:127.0.0.1:11000");
-  CHECK(line_of(R"({"do":"clear","node":"n1"})", view) == "chaos clear -on node:127.0.0.1:11000");
-  CHECK(line_of(R"({"do":"put","key":"user","value":"kj"})", view) ==
+  CHECK(line_of(R"({"action":"clear","node":"n1"})", view) ==
+        "chaos clear -on node:127.0.0.1:11000");
+  CHECK(line_of(R"({"action":"put","key":"user","value":"kj"})", view) ==
         "client -endpoints 127.0.0.1:11000,[::1]:11001 put user kj");
 }
 
 TEST_CASE("what a page writes is taken as it was typed: no flag, no file, no standard input") {
   const viz::View view = view_of_nodes({{"n1", "127.0.0.1:11000"}});
-  CHECK(line_of(R"({"do":"put","key":"a","value":"@/etc/passwd"})", view) ==
+  CHECK(line_of(R"({"action":"put","key":"a","value":"@/etc/passwd"})", view) ==
         "client -endpoints 127.0.0.1:11000 put a @@/etc/passwd");
-  CHECK(line_of(R"({"do":"put","key":"-timeout","value":"-1"})", view) ==
+  CHECK(line_of(R"({"action":"put","key":"-timeout","value":"-1"})", view) ==
         "client -endpoints 127.0.0.1:11000 put -- -timeout -1");
-  CHECK(line_of(R"({"do":"put","key":"a","value":"-"})", view) == "400");
-  CHECK(line_of(R"({"do":"put","key":"","value":"b"})", view) == "400");
-  CHECK(line_of(R"({"do":"put","key":"a","value":")" + std::string(5000, 'x') + R"("})", view) ==
-        "400");
+  CHECK(line_of(R"({"action":"put","key":"a","value":"-"})", view) == "400");
+  CHECK(line_of(R"({"action":"put","key":"","value":"b"})", view) == "400");
+  CHECK(line_of(R"({"action":"put","key":"a","value":")" + std::string(5000, 'x') + R"("})",
+                view) == "400");
 }
 
 TEST_CASE("a command that cannot be meant is refused") {
@@ -108,32 +110,32 @@ TEST_CASE("a command that cannot be meant is refused") {
   for (const char* body : {"",
                            "[]",
                            "{}",
-                           R"({"do":"rm","node":"n1"})",
-                           R"({"do":"kill"})",
-                           R"({"do":"kill","node":"n9"})",
-                           R"({"do":"cut","node":"n1"})",
-                           R"({"do":"cut","node":"n1","peer":"n1"})",
-                           R"({"do":"cut","node":"n1","peer":"-for"})",
-                           R"({"do":"delay","node":"n1"})",
-                           R"({"do":"delay","node":"n1","time":"-for"})"}) {
+                           R"({"action":"rm","node":"n1"})",
+                           R"({"action":"kill"})",
+                           R"({"action":"kill","node":"n9"})",
+                           R"({"action":"cut","node":"n1"})",
+                           R"({"action":"cut","node":"n1","peer":"n1"})",
+                           R"({"action":"cut","node":"n1","peer":"-for"})",
+                           R"({"action":"delay","node":"n1"})",
+                           R"({"action":"delay","node":"n1","time":"-for"})"}) {
     CHECK_MESSAGE(line_of(body, view) == "400", body);
   }
   // Events come from anybody who can post them.
   const viz::View odd = view_of_nodes({{"n1", "-x y"}, {"n2", ""}, {"n3", "http://a/b?c"}});
-  CHECK(line_of(R"({"do":"kill","node":"n1"})", odd) == "400");
-  CHECK(line_of(R"({"do":"kill","node":"n3"})", odd) == "400");
-  CHECK(line_of(R"({"do":"put","key":"a","value":"b"})", odd) == "400");
+  CHECK(line_of(R"({"action":"kill","node":"n1"})", odd) == "400");
+  CHECK(line_of(R"({"action":"kill","node":"n3"})", odd) == "400");
+  CHECK(line_of(R"({"action":"put","key":"a","value":"b"})", odd) == "400");
 }
 
 TEST_CASE("an event never decides where a page's command goes") {
   const viz::View view =
       view_of_nodes({{"forged", "10.6.6.6:80"}, {"n1", "127.0.0.1:11000"}, {"n2", "n2:11000"}});
-  const std::string put = R"({"do":"put","key":"user","value":"kj"})";
-  const std::string kill_forged = R"({"do":"kill","node":"forged"})";
+  const std::string put = R"({"action":"put","key":"user","value":"kj"})";
+  const std::string kill_forged = R"({"action":"kill","node":"forged"})";
   const viz::CommandedNodes named{.named = {"n1:11000", "n2:11000"}, .vouch = {}};
   CHECK(line_of(put, view, named) == "client -endpoints n1:11000,n2:11000 put user kj");
   CHECK(line_of(kill_forged, view, named) == "400");
-  CHECK(line_of(R"({"do":"kill","node":"n2"})", view, named) == "chaos kill -on node:n2:11000");
+  CHECK(line_of(R"({"action":"kill","node":"n2"})", view, named) == "chaos kill -on node:n2:11000");
   const viz::CommandedNodes vouched{.named = {}, .vouch = [](const std::string& address) {
                                       return address == "127.0.0.1:11000";
                                     }};
@@ -144,7 +146,7 @@ TEST_CASE("an event never decides where a page's command goes") {
 
 TEST_CASE("a vizor without -allow-chaos takes no commands, and says how it would") {
   const Vizor vizor;
-  const std::string answer = vizor.post("/api/command", R"({"do":"kill","node":"n1"})");
+  const std::string answer = vizor.post("/api/command", R"({"action":"kill","node":"n1"})");
   CHECK(status_of(answer) == 403);
   CHECK(answer.find("-allow-chaos") != std::string::npos);
 }
@@ -154,9 +156,9 @@ TEST_CASE("a vizor with -allow-chaos carries out what its page commands, and sho
   const Vizor vizor(orders.options());
   CHECK(status_of(vizor.post("/ingest", started + "\n")) == 200);
   REQUIRE(holds(vizor, 1));
-  const std::string answer = vizor.post("/api/command", R"({"do":"kill","node":"n1"})");
+  const std::string answer = vizor.post("/api/command", R"({"action":"kill","node":"n1"})");
   CHECK(status_of(answer) == 200);
-  CHECK(body_of(answer) == R"({"command":"graftd chaos","exit":3,"said":"no\n"})"
+  CHECK(body_of(answer) == R"({"command":"graftd chaos","exit":3,"output":"no\n"})"
                            "\n");
   CHECK(orders.lines() ==
         std::vector<viz::CommandLine>{{"chaos", "kill", "-on", "node:127.0.0.1:11000"}});
@@ -169,7 +171,7 @@ TEST_CASE("pages of other sites command nothing") {
   const Vizor vizor(orders.options());
   CHECK(status_of(vizor.post("/ingest", started + "\n")) == 200);
   REQUIRE(holds(vizor, 1));
-  const std::string body = R"({"do":"kill","node":"n1"})";
+  const std::string body = R"({"action":"kill","node":"n1"})";
   const std::string rest =
       "Content-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) +
       "\r\n\r\n" + body;

@@ -208,10 +208,10 @@ TEST_CASE("a page gets the story at once, and then what changed") {
   CHECK(whole.at("incidents").as_array().size() == 1);
   elect("node1", 2);
   json::object news;
-  while (!news.contains("reign") || news.at("reign").as_array().size() < 2) {
+  while (!news.contains("leaders") || news.at("leaders").as_array().size() < 2) {
     news = page.receive();
   }
-  CHECK(news.at("reign").as_array().back().at("leader") == "node1");
+  CHECK(news.at("leaders").as_array().back().at("leader") == "node1");
 }
 
 TEST_CASE("a page that does not read holds up no other") {

@@ -31,7 +31,7 @@ std::vector<std::string> ids(const std::string& message) {
   const auto told = parse(message).as_object();
   CHECK(told.at("type") == "story");
   CHECK(told.at("members").as_array().size() == 1);
-  CHECK(told.at("now").at("head").at(0).at(0) == "All is well.");
+  CHECK(told.at("now").at("title").at(0).at(0) == "All is well.");
   std::vector<std::string> ids;
   for (const auto& one : told.at("incidents").as_array()) {
     ids.emplace_back(one.at("id").as_string());
@@ -96,7 +96,7 @@ TEST_CASE("the story is told to scripts, as much of it as they want") {
              event_line({.type = "role.change", .details = R"("to":"leader","votes":["node0"])"}));
   REQUIRE(holds(vizor, 1));
   const auto story = parse(body_of(vizor.get("/api/story")));
-  CHECK(story.at("now").at("states").at(0).at("is") == "leads");
+  CHECK(story.at("now").at("states").at(0).at("role") == "leader");
   CHECK(story.at("incidents").as_array().size() == 1);
   CHECK(parse(body_of(vizor.get("/api/story?n=0"))).at("incidents").as_array().empty());
   CHECK(status_of(vizor.get("/api/story?n=all")) == 400);

@@ -71,14 +71,15 @@ TEST_CASE("a window as Filebeat sends it, byte by byte") {
 }
 
 TEST_CASE("what is hostile or of another protocol ends with a sentence") {
-  CHECK(says(error_of("GET / HTTP/1.1\r\n\r\n"), "not of the Lumberjack protocol"));
-  CHECK(says(error_of("\x16\x03\x01\x02"), "not of the Lumberjack protocol"));
+  CHECK(says(error_of("GET / HTTP/1.1\r\n\r\n"), "not in the Lumberjack protocol"));
+  CHECK(says(error_of("\x16\x03\x01\x02"), "not in the Lumberjack protocol"));
   CHECK(says(error_of(std::string("1D\0\0\0\1\0\0\0\1", 10)), "version 1"));
-  CHECK(says(error_of("2X0000"), "no such frame"));
-  CHECK(says(error_of("2W\xff\xff\xff\xff"), "are the limit"));
-  CHECK(says(error_of("2J" + std::string("\0\0\0\1", 4) + "\x7f\xff\xff\xff"), "are the limit"));
-  CHECK(says(error_of("2C\x7f\xff\xff\xff"), "are the limit"));
-  CHECK(says(error_of("2C" + std::string("\0\0\0\5", 4) + "hello"), "broken"));
+  CHECK(says(error_of("2X0000"), "unknown Lumberjack frame"));
+  CHECK(says(error_of("2W\xff\xff\xff\xff"), "exceeds the limit"));
+  CHECK(
+      says(error_of("2J" + std::string("\0\0\0\1", 4) + "\x7f\xff\xff\xff"), "exceeds the limit"));
+  CHECK(says(error_of("2C\x7f\xff\xff\xff"), "exceeds the limit"));
+  CHECK(says(error_of("2C" + std::string("\0\0\0\5", 4) + "hello"), "corrupt"));
 }
 
 TEST_CASE("a compressed frame holds whole frames, and no compressed ones") {
@@ -91,7 +92,7 @@ TEST_CASE("a compressed frame holds whole frames, and no compressed ones") {
 TEST_CASE("a small frame that would become huge is refused") {
   const std::string bomb = beats_compressed(std::string(BeatsReader::inflated_bytes_max + 1, '2'));
   CHECK(bomb.size() < 1 << 20);
-  CHECK(says(error_of(bomb), "holds too much"));
+  CHECK(says(error_of(bomb), "too large"));
 }
 
 TEST_CASE("limits hold at their edge") {

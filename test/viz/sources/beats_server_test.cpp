@@ -163,7 +163,7 @@ TEST_CASE("what breaks the protocol is cut off with a sentence") {
     while (!agent.receive(6).empty()) {
     }
     CHECK(agent.at_end());
-    CHECK(receiver.said().find("was cut off") != std::string::npos);
+    CHECK(receiver.said().find("was disconnected") != std::string::npos);
   }
 }
 

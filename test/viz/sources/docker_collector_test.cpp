@@ -161,14 +161,15 @@ TEST_CASE("an engine that goes away and comes back costs nothing" * doctest::tes
     engine.write(a, start_ns + i, "a" + std::to_string(i) + "\n");
     engine.write(b, start_ns + i, "b" + std::to_string(i) + "\r\n");
   }
-  REQUIRE(follower.until([&] { return follower.said.find("is not there") != std::string::npos; }));
+  REQUIRE(
+      follower.until([&] { return follower.said.find("is unavailable") != std::string::npos; }));
   REQUIRE(follower.until([&] { return follower.said.find("restart vizor") != std::string::npos; }));
   engine.open();
   REQUIRE(follower.until_lines(200));
   CHECK(follower.lines.size() == 200);
   CHECK(std::set<std::string>(follower.lines.begin(), follower.lines.end()).size() == 200);
   CHECK(std::is_sorted(follower.lines.begin(), follower.lines.end()) == false);
-  CHECK(follower.said.find("asks again") == follower.said.rfind("asks again"));
+  CHECK(follower.said.find("keeps retrying") == follower.said.rfind("keeps retrying"));
   CHECK(follower.said.find("restart vizor") == follower.said.rfind("restart vizor"));
 }
 
@@ -257,7 +258,7 @@ TEST_CASE("containers beyond the limit are left out, and that is said") {
   engine.write(b, start_ns, "b\n");
   Follower follower(engine, [](DockerOptions& options) { options.containers_max = 1; });
   REQUIRE(follower.until_lines(1));
-  CHECK(follower.said.find("and no more") != std::string::npos);
+  CHECK(follower.said.find("follows at most") != std::string::npos);
   engine.stop_container(a);
   engine.remove(a);
   REQUIRE(follower.until_lines(2));

@@ -91,11 +91,11 @@ TEST_CASE("what is no log ends with a sentence") {
     std::vector<DockerLine> lines;
     return reader.take(bytes, lines);
   };
-  CHECK(wrong("HTTP/1.1 200 OK\r\n") == "these bytes are no frame of a container's log");
-  CHECK(wrong(std::string("\x01\0\0\0\x7f\xff\xff\xff", 8)).find("are the limit") !=
+  CHECK(wrong("HTTP/1.1 200 OK\r\n") == "invalid frame in the container's log");
+  CHECK(wrong(std::string("\x01\0\0\0\x7f\xff\xff\xff", 8)).find("exceeds the limit") !=
         std::string::npos);
   CHECK(wrong(std::string("\x01\0\0\0\0\0\0\x02hi", 10)).find("no time") != std::string::npos);
-  CHECK(wrong(bare_frame(3, "disk is broken\n")) == "the engine says: disk is broken");
+  CHECK(wrong(bare_frame(3, "disk is broken\n")) == "the engine reported: disk is broken");
 }
 
 TEST_CASE("a line that never ends is cut at the limit") {

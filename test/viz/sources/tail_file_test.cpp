@@ -79,10 +79,10 @@ TEST_CASE("a file that is not there is waited for") {
   Followed log;
   CHECK(log.read().empty());
   CHECK(log.read().empty());
-  CHECK(log.said == log.path() + " is not there yet; vizor waits for it\n");
+  CHECK(log.said == log.path() + " does not exist yet; waiting for it\n");
   log.write("one\n");
   CHECK(log.read() == "one|");
-  CHECK(log.said.ends_with(log.path() + " is there now\n"));
+  CHECK(log.said.ends_with(log.path() + " now exists\n"));
 }
 
 TEST_CASE("over a renaming no line is lost, nor one that is written late to the old file") {
@@ -112,7 +112,7 @@ TEST_CASE("a file that is emptied is read from its beginning again") {
   CHECK(log.read() == "torn|2|");
   CHECK(log.lines.at(1).offset == 0);
   CHECK(log.begun() == 1);
-  CHECK(log.said == log.path() + " was emptied; vizor reads it from its beginning again\n");
+  CHECK(log.said == log.path() + " was truncated; reading it from the beginning\n");
 }
 
 TEST_CASE("a file that was emptied and is longer again is known by its beginning") {
@@ -151,8 +151,8 @@ TEST_CASE("a line that is too long is cut, said once, and harms no other") {
   CHECK(log.lines[2].offset == 4 + huge.size() + 1);
   CHECK(log.lines[4].text == "three");
   CHECK(log.said == log.path() +
-                        ": the line at byte 4 is longer than 524288 bytes; the rest of it is left "
-                        "out, and of others like it\n");
+                        ": the line at byte 4 is longer than 524288 bytes; this line and other "
+                        "long lines are truncated\n");
 }
 
 TEST_CASE("of a file that is longer than what is kept only the end is read") {
@@ -160,7 +160,7 @@ TEST_CASE("of a file that is longer than what is kept only the end is read") {
   log.write("one\ntwo\nthree\nfour\n");
   CHECK(log.read() == "four|");
   CHECK(log.lines.at(0).offset == 14);
-  CHECK(log.said == log.path() + " is longer than what vizor keeps: it is read from byte 9 on\n");
+  CHECK(log.said == log.path() + " is larger than vizor's event log; reading from byte 9 onward\n");
 }
 
 TEST_CASE("what cannot be read is refused with a reason") {
@@ -175,8 +175,7 @@ TEST_CASE("what cannot be read is refused with a reason") {
   };
   files::create_directory(log.path());
   CHECK(refusal_of(log.path()) ==
-        "cannot read " + log.path() +
-            ": it is a directory; give the file that the program writes its log to");
+        "cannot read " + log.path() + ": it is a directory; specify the program's log file");
   files::create_symlink("loop", log.path("loop"));
   CHECK(refusal_of(log.path("loop")) ==
         "cannot read " + log.path("loop") + ": Too many levels of symbolic links");
@@ -193,10 +192,10 @@ TEST_CASE("a file that is replaced by what cannot be read is tried on, and that 
   CHECK(log.read(TailFile::renamed_quiet_us).empty());
   CHECK(log.read(TailFile::renamed_quiet_us).empty());
   CHECK(log.said == "cannot read " + log.path() +
-                        ": it is a directory; give the file that the program writes its log to; "
-                        "vizor tries again\n");
+                        ": it is a directory; specify the program's log file; "
+                        "retrying\n");
   files::remove(log.path());
   log.write("two\n");
   CHECK(log.read(TailFile::renamed_quiet_us) == "two|");
-  CHECK(log.said.ends_with(log.path() + " is there now\n"));
+  CHECK(log.said.ends_with(log.path() + " now exists\n"));
 }

@@ -18,7 +18,7 @@ void lose_for_a_moment(Tale& tale) {
 std::string headline(const Tale& tale) {
   const Story story = tale.teller.ended();
   for (const Incident& incident : story.incidents) {
-    if (incident.kind.starts_with("leader-") || incident.kind == "majority-lost") {
+    if (incident.kind.starts_with("leader-") || incident.kind == "quorum-lost") {
       return to_text(incident.head);
     }
   }
@@ -33,8 +33,8 @@ TEST_CASE("Who tells little, was missed and is back may have stood still or been
   lose_for_a_moment(tale);
   tale.wait(14'000);
   const Incident incident = tale.teller.ended().incidents.front();
-  CHECK(to_text(incident.head) == "node0 did not lead any more. node2 took over after 0.50 s.");
-  CHECK(to_text(incident.cause) == "Why is not known. It may have stood still, or been cut off.");
+  CHECK(to_text(incident.head) == "node0 lost leadership. node2 took over after 0.50 s.");
+  CHECK(to_text(incident.cause) == "The cause is unknown. It may have been paused or partitioned.");
 }
 
 TEST_CASE("What happens to a leader after another has taken over is not why it did") {
@@ -42,13 +42,13 @@ TEST_CASE("What happens to a leader after another has taken over is not why it d
   ended.three_nodes().wait(10'000);
   lose_for_a_moment(ended);
   ended.say(13'000, "node0", 3, Ended{.why = Ended::Why::asked, .error = {}});
-  CHECK(headline(ended).starts_with("node0 did not lead any more."));
+  CHECK(headline(ended).starts_with("node0 lost leadership."));
 
   Tale killed;
   killed.three_nodes().wait(10'000);
   lose_for_a_moment(killed);
   killed.say(12'000, "node0", 3, Started{.had_data = true, .voters = {}});
-  CHECK(headline(killed).starts_with("node0 did not lead any more."));
+  CHECK(headline(killed).starts_with("node0 lost leadership."));
 }
 
 TEST_CASE("A leader that is told to end says farewell when another has taken over") {
@@ -61,11 +61,10 @@ TEST_CASE("A leader that is told to end says farewell when another has taken ove
     tale.say(farewell_ms, "node0", 3, Ended{.why = Ended::Why::asked, .error = {}});
     return tale;
   };
-  CHECK(headline(hand_over_and_end(10'020)) ==
-        "node0 was told to end. node2 took over after 5 ms.");
+  CHECK(headline(hand_over_and_end(10'020)) == "node0 was shut down. node2 took over after 5 ms.");
   const Incident later = hand_over_and_end(10'900).teller.ended().incidents.front();
   CHECK(later.likely);
-  CHECK(headline(hand_over_and_end(13'000)) == "node0 handed over to node2, as asked.");
+  CHECK(headline(hand_over_and_end(13'000)) == "node0 transferred leadership to node2 on request.");
 }
 
 TEST_CASE("A successor that was asked to stand proves that the leader handed over") {
@@ -74,7 +73,7 @@ TEST_CASE("A successor that was asked to stand proves that the leader handed ove
   tale.say(10'002, "node2", 3, becomes(Role::candidate, RoleTaken::Why::asked));
   tale.lead(10'005, "node2", 3, {"node1"});
   const Incident incident = tale.teller.ended().incidents.front();
-  CHECK(to_text(incident.head) == "node0 handed over to node2.");
+  CHECK(to_text(incident.head) == "node0 transferred leadership to node2.");
   CHECK(incident.likely);
 }
 
@@ -86,7 +85,7 @@ TEST_CASE("A leader that hears too few says so, and not that the network is brok
   tale.say(10'600, "node0", 2, becomes(Role::follower, RoleTaken::Why::no_majority));
   tale.say(10'700, "node1", 2, Started{.had_data = true, .voters = {}});
   tale.ask(11'000, "node0", 3).lead(11'002, "node0", 3, {"node1"});
-  CHECK(headline(tale).starts_with("node0 heard from too few others. node0 was elected again"));
+  CHECK(headline(tale).starts_with("node0 lost quorum. node0 was elected again"));
 }
 
 TEST_CASE("A full disk explains a change only as long as it is full") {
@@ -103,8 +102,8 @@ TEST_CASE("A full disk explains a change only as long as it is full") {
     tale.say(10'002, "node2", 4, becomes(Role::candidate, RoleTaken::Why::asked));
     return headline(tale.lead(10'005, "node2", 4, {"node0", "node1"}));
   };
-  CHECK(hand_over(false) == "The disk of node0 is full. It handed over to node2.");
-  CHECK(hand_over(true) == "node0 handed over to node2, as asked.");
+  CHECK(hand_over(false) == "The disk of node0 is full. It transferred leadership to node2.");
+  CHECK(hand_over(true) == "node0 transferred leadership to node2 on request.");
 }
 
 TEST_CASE("Who was removed and hears no leader any more does not count") {
@@ -122,7 +121,7 @@ TEST_CASE("Who was removed and hears no leader any more does not count") {
   tale.loses(10'000, "node2", "node0");
   tale.say(10'500, "node0", 2, Started{.had_data = true, .voters = {}});
   tale.ask(10'600, "node2", 3).lead(10'602, "node2", 3, {"node0"});
-  CHECK(headline(tale) == "One of two nodes was down. No write could be confirmed for 0.60 s.");
+  CHECK(headline(tale) == "One of two nodes was down. Writes were unavailable for 0.60 s.");
 }
 
 }  // namespace graftd::viz::story

@@ -53,17 +53,16 @@ TEST_CASE("A slow disk is told late and is the cause all the same") {
   tale.ask(54'199, "node1", 6);
   tale.say(54'200, "node0", 6, VoteAnswered{.candidate = "node1", .granted = true});
   tale.lead(54'200, "node1", 6, {"node0", "node2"});
-  CHECK(
-      tale.last() ==
-      "00:00:48 The disk of node2 became slow. node1 took over after 5.6 s.\n"
-      "         No write could be confirmed for 5.6 s. Four elections failed before one was won.\n"
-      "         It waited 1.6 s for its disk, and sent no heartbeat meanwhile.\n"
-      "         +0.91 s  node0 asked for votes. node1 refused. node1 had heard the leader only "
-      "shortly before.\n"
-      "         +1.6 s   node2 gave up leading. It heard of term 3.\n"
-      "         +2.5 s   Three more elections failed. node0 lacked the last seven entries.\n"
-      "         +5.6 s   node1 leads term 6, with the votes of node0 and node2.\n"
-      "         +5.6 s   node2 is back, and follows node1.\n");
+  CHECK(tale.last() ==
+        "00:00:48 The disk of node2 became slow. node1 took over after 5.6 s.\n"
+        "         Writes were unavailable for 5.6 s. Four elections failed before one was won.\n"
+        "         It waited 1.6 s for its disk and sent no heartbeats in that time.\n"
+        "         +0.91 s  node0 requested votes. node1 refused. node1 had recently received a "
+        "heartbeat from the leader.\n"
+        "         +1.6 s   node2 stepped down. It saw term 3.\n"
+        "         +2.5 s   Three more elections failed. node0 was seven entries behind.\n"
+        "         +5.6 s   node1 became leader in term 6, with the votes of node0 and node2.\n"
+        "         +5.6 s   node2 recovered as a follower of node1.\n");
   CHECK(tale.teller.ended().incidents.front().kind == "leader-disk-slow");
   CHECK_FALSE(tale.teller.ended().incidents.front().likely);
 }
@@ -81,11 +80,11 @@ TEST_CASE("A process that stood still wrote nothing, then found its heartbeats l
   tale.say_in_second(49, "node0", 3, Follows{"node2"});
   const Incident incident = tale.teller.ended().incidents.front();
   CHECK(to_text(incident.head) ==
-        "node0 stood still for 4.9 s. node2 took over after 1.3 to 2.3 s.");
+        "node0 was paused for 4.9 s. node2 took over after 1.3 to 2.3 s.");
   CHECK(incident.likely);
   CHECK(incident.to);
   CHECK(to_text(incident.cause) ==
-        "Likely its process was stopped or starved: it wrote nothing, then went on.");
+        "Likely its process was suspended or starved of CPU: it logged nothing, then resumed.");
 }
 
 TEST_CASE("Two of three killed, one after the other: each has its time") {
@@ -104,7 +103,7 @@ TEST_CASE("Two of three killed, one after the other: each has its time") {
   REQUIRE(story.incidents.size() == 3);
   const Incident& majority = story.incidents.at(0);
   CHECK(to_text(majority.head) ==
-        "Two of three nodes were down. No write could be confirmed for 5 to 6 s.");
+        "Two of three nodes were down. Writes were unavailable for 5 to 6 s.");
   CHECK(majority.members == std::vector<std::string>{"node1", "node0"});
   CHECK(majority.leader == "node2");
   CHECK(majority.term == 5);
@@ -121,7 +120,7 @@ TEST_CASE("A killed leader whose log is missing is known by what the others say"
   const Story story = tale.teller.ended();
   REQUIRE(story.incidents.size() == 1);
   CHECK(to_text(story.incidents.front().head) == "node0 stopped. node2 took over after 1.1 s.");
-  CHECK(Tale::head(story.now) == "node0 was down. node2 led.");
+  CHECK(Tale::head(story.now) == "node0 was down. node2 was the leader.");
 }
 
 }  // namespace graftd::viz::story

@@ -28,16 +28,16 @@ TEST_CASE("In JSON plain text is a string, and what leads somewhere an object") 
                     .reign = {{1'000'000, 1'036'000, "", 0}},
                     .incidents = {incident}};
   const boost::json::value told = boost::json::parse(to_json(story));
-  CHECK(told.at_pointer("/reign/0/leader").is_null());
-  CHECK(told.at_pointer("/now/head/0/0") == "All is well.");
+  CHECK(told.at_pointer("/leaders/0/leader").is_null());
+  CHECK(told.at_pointer("/now/title/0/0") == "All is well.");
   const boost::json::value& first = told.at_pointer("/incidents/0");
   CHECK(first == boost::json::parse(to_json(incident)));
-  CHECK(first.at_pointer("/head/0/ids/0") == "node0/1/52");
-  CHECK(first.at_pointer("/head/1") == " \"stopped\".");
+  CHECK(first.at_pointer("/title/0/ids/0") == "node0/1/52");
+  CHECK(first.at_pointer("/title/1") == " \"stopped\".");
   CHECK(first.at("no_writes_ms") == 36);
-  CHECK(first.at_pointer("/rows/0/mark") == "crown");
-  CHECK(first.at_pointer("/rows/0/states/0/is") == "down");
-  CHECK(first.at_pointer("/rows/0/states/0/cut") == true);
+  CHECK(first.at_pointer("/steps/0/icon") == "elected");
+  CHECK(first.at_pointer("/steps/0/states/0/role") == "down");
+  CHECK(first.at_pointer("/steps/0/states/0/partitioned") == true);
 }
 
 }  // namespace graftd::viz::story

@@ -24,22 +24,22 @@ TEST_CASE("The first leader is told, and a leader that is only followed is no in
   const Story story = tale.live(5'000);
   REQUIRE(story.incidents.size() == 1);
   CHECK(to_text(story.incidents.front()).starts_with("00:00:00 node0 won the first election.\n"));
-  CHECK(Tale::head(story.now) == "All is well. node0 leads.");
+  CHECK(Tale::head(story.now) == "All is well. node0 is the leader.");
   CHECK(to_text(story.now.facts) == "For 4.8 s, in term 2. All three nodes are up; one may fail.");
 
   Tale middle;
   middle.say(0, "node1", 7, Follows{"node0"}).say(1, "node2", 7, Follows{"node0"});
   CHECK(middle.live(1'000).incidents.empty());
-  CHECK(Tale::head(middle.live(1'000).now) == "All is well. node0 leads.");
+  CHECK(Tale::head(middle.live(1'000).now) == "All is well. node0 is the leader.");
 }
 
 TEST_CASE("A leader that stopped: who took over, after how long, and what everybody was") {
   Tale tale = killed_leader();
   const Story at_once = tale.live(10'100);
-  CHECK(Tale::head(at_once.now) == "node0 is down. node2 leads.");
+  CHECK(Tale::head(at_once.now) == "node0 is down. node2 is the leader.");
   CHECK(to_text(at_once.now.facts) ==
-        "It took over just now, in term 3. Writes go on, but no other node may fail until node0 is "
-        "back.");
+        "It took over just now, in term 3. Writes continue, but no other node may fail until node0 "
+        "is back.");
   const Incident& now = at_once.incidents.front();
   CHECK(now.kind == "leader-stopped");
   CHECK_FALSE(now.to);
@@ -53,12 +53,12 @@ TEST_CASE("A leader that stopped: who took over, after how long, and what everyb
   tale.say(19'100, "node0", 2, Started{.had_data = true}).say(19'110, "node0", 3, Follows{"node2"});
   CHECK(tale.last() ==
         "00:00:10 node0 stopped. node2 took over after 37 ms.\n"
-        "         No write could be confirmed for 37 ms.\n"
-        "         Its process was gone: two others lost their connections to it.\n"
-        "         +35 ms   node2 asked for votes, and node1 agreed.\n"
-        "         +37 ms   node2 leads term 3.\n"
-        "         +9.1 s   node0 came back, and follows node2.\n");
-  CHECK(Tale::head(tale.live(20'000).now) == "All is well. node2 leads.");
+        "         Writes were unavailable for 37 ms.\n"
+        "         Its process exited: two other nodes lost their connections to it.\n"
+        "         +35 ms   node2 requested votes, and node1 agreed.\n"
+        "         +37 ms   node2 became leader in term 3.\n"
+        "         +9.1 s   node0 came back as a follower of node2.\n");
+  CHECK(Tale::head(tale.live(20'000).now) == "All is well. node2 is the leader.");
 }
 
 TEST_CASE("Before anybody has won, the story says who is down and who asks for votes") {
@@ -67,11 +67,11 @@ TEST_CASE("Before anybody has won, the story says who is down and who asks for v
   tale.loses(10'000, "node1", "node0").loses(10'001, "node2", "node0");
   tale.ask(10'035, "node2", 3);
   const Story story = tale.live(10'036);
-  CHECK(Tale::head(story.now) == "node0 is down. node2 asks for votes.");
+  CHECK(Tale::head(story.now) == "node0 is down. node2 is a candidate.");
   CHECK(story.now.level == Level::bad);
   REQUIRE(story.incidents.size() == 2);
   CHECK(story.incidents.front().leader.empty());
-  CHECK(to_text(story.incidents.front().head) == "node0 stopped. Nobody has led for 36 ms.");
+  CHECK(to_text(story.incidents.front().head) == "node0 stopped. No leader for 36 ms.");
 }
 
 TEST_CASE("A leader that hands over does so as asked, or because it was told to end") {
@@ -89,13 +89,13 @@ TEST_CASE("A leader that hands over does so as asked, or because it was told to 
       RoleTaken{.role = Role::follower, .why = RoleTaken::Why::higher_term, .votes = {}, .by = {}});
   tale.lead(10'005, "node2", 3, {"node0", "node1"});
   const Incident asked = tale.live(11'000).incidents.front();
-  CHECK(to_text(asked.head) == "node0 handed over to node2, as asked.");
+  CHECK(to_text(asked.head) == "node0 transferred leadership to node2 on request.");
   CHECK(asked.level == Level::ok);
   CHECK_FALSE(asked.no_writes_us);
 
   tale.say(10'050, "node0", 3, Ended{.why = Ended::Why::asked, .error = {}});
   CHECK(to_text(tale.live(11'000).incidents.front().head) ==
-        "node0 was told to end. node2 took over after 5 ms.");
+        "node0 was shut down. node2 took over after 5 ms.");
 }
 
 TEST_CASE("A leader that was cut off on purpose gives up, and follows when it is back") {
@@ -109,20 +109,20 @@ TEST_CASE("A leader that was cut off on purpose gives up, and follows when it is
       2,
       RoleTaken{.role = Role::follower, .why = RoleTaken::Why::no_majority, .votes = {}, .by = {}});
   tale.ask(10'678, "node1", 3).lead(10'680, "node1", 3, {"node2"});
-  CHECK(Tale::head(tale.live(11'000).now) == "node0 is cut off. node1 leads.");
+  CHECK(Tale::head(tale.live(11'000).now) == "node0 is partitioned. node1 is the leader.");
   Fault healed = cut;
   healed.begins = false;
   tale.wait(18'000).say(18'000, "", 0, healed).say(18'016, "node0", 3, Follows{"node1"});
   tale.say(18'017, "node0", 3, ThrownAway{.first = 408, .count = 1});
   CHECK(tale.last() ==
-        "00:00:10 node0 was cut off. node1 took over after 0.68 s.\n"
-        "         No write could be confirmed for 0.68 s. One unconfirmed entry was thrown away; "
-        "confirmed writes are all kept.\n"
-        "         Ordered by hand: graftd chaos isolate.\n"
-        "         +0.61 s  node0 gave up leading. It had heard from no majority.\n"
-        "         +0.68 s  node1 leads term 3, with the vote of node2.\n"
-        "         +8.0 s   node0 is connected again, and follows node1. It threw away one entry, "
-        "which only it had.\n");
+        "00:00:10 node0 was partitioned. node1 took over after 0.68 s.\n"
+        "         Writes were unavailable for 0.68 s. One uncommitted entry was truncated; no "
+        "committed write was lost.\n"
+        "         Injected fault: graftd chaos isolate.\n"
+        "         +0.61 s  node0 stepped down. It had lost quorum.\n"
+        "         +0.68 s  node1 became leader in term 3, with the vote of node2.\n"
+        "         +8.0 s   node0 reconnected as a follower of node1. It truncated one entry that "
+        "no other node had.\n");
 }
 
 TEST_CASE("A leader that does not know yet that another leads can confirm nothing") {
@@ -130,9 +130,10 @@ TEST_CASE("A leader that does not know yet that another leads can confirm nothin
   tale.three_nodes().wait(10'000);
   tale.ask(10'600, "node1", 3).lead(10'602, "node1", 3, {"node2"});
   const Story story = tale.live(10'700);
-  CHECK(Tale::head(story.now) == "node0 is cut off. node1 leads.");
-  CHECK(to_text(story.now.facts)
-            .ends_with("node0 still believes that it leads term 2, but can confirm no write."));
+  CHECK(Tale::head(story.now) == "node0 is partitioned. node1 is the leader.");
+  CHECK(
+      to_text(story.now.facts)
+          .ends_with("node0 still believes it is the leader of term 2, but cannot commit writes."));
 }
 
 }  // namespace graftd::viz::story

@@ -49,7 +49,7 @@ TEST_CASE("A silence counts by what was usual then, also when the node tells les
   elect_node1(tale);
   return_to_node1(tale, 10'600);
   tale.wait(14'000);
-  CHECK(headline_of_change(tale) == "node0 stood still for 0.60 s. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 was paused for 0.60 s. node1 took over after 0.40 s.");
 }
 
 TEST_CASE("Who went on telling everything was cut off, also when it tells less later") {
@@ -57,7 +57,7 @@ TEST_CASE("Who went on telling everything was cut off, also when it tells less l
   elect_node1(tale);
   return_to_node1(tale, 10'600);
   tale.wait(14'000);
-  CHECK(headline_of_change(tale).starts_with("node0 and the others did not hear each other."));
+  CHECK(headline_of_change(tale).starts_with("node0 lost contact with the other nodes."));
 }
 
 TEST_CASE("Who answers others and tells nothing itself waits for its disk") {
@@ -69,7 +69,7 @@ TEST_CASE("Who answers others and tells nothing itself waits for its disk") {
   tale.say(16'000, "node0", 3, Started{.had_data = true, .voters = {}});
   CHECK(headline_of_change(tale) == "The disk of node0 became slow. node1 took over after 0.40 s.");
   CHECK(to_text(change(tale).cause) ==
-        "Likely its disk did not answer: it answered others, and told nothing.");
+        "Likely a disk stall: it responded to other nodes but emitted no events.");
 }
 
 TEST_CASE("How silent a leader was as a follower does not excuse its silence") {
@@ -86,7 +86,7 @@ TEST_CASE("How silent a leader was as a follower does not excuse its silence") {
   tale.ask(10'298, "node1", 4).lead(10'300, "node1", 4, {"node2"});
   tale.say(10'350, "node0", 4, Follows{"node1"});
   CHECK(to_text(tale.teller.ended().incidents.front().head) ==
-        "node0 stood still for 0.35 s. node1 took over after 0.30 s.");
+        "node0 was paused for 0.35 s. node1 took over after 0.30 s.");
 }
 
 TEST_CASE("Members that ask for votes in vain are an incident, though nobody ever led") {
@@ -96,12 +96,12 @@ TEST_CASE("Members that ask for votes in vain are an incident, though nobody eve
   CHECK(tale.teller.ended().incidents.empty());  // one may be lost at any start
   tale.ask(17'000, "node0", 8).say(18'000, "node0", 8, RefusalHeard{"node2"});
   const Incident incident = tale.teller.ended().incidents.at(0);
-  CHECK(incident.kind == "nobody-elected");
-  CHECK(to_text(incident.head) == "node0 asked for votes two times in 7.0 s, and was not elected.");
-  CHECK(to_text(incident.cause) == "node1 was not reached. node2 refused.");
+  CHECK(incident.kind == "no-leader-elected");
+  CHECK(to_text(incident.head) == "node0 requested votes two times in 7.0 s, and was not elected.");
+  CHECK(to_text(incident.cause) == "node1 was unreachable. node2 refused.");
   tale.lead(20'000, "node2", 9, {"node0"});
   for (const Incident& it : tale.teller.ended().incidents) {
-    CHECK(it.kind != "nobody-elected");
+    CHECK(it.kind != "no-leader-elected");
   }
 }
 
@@ -143,7 +143,7 @@ TEST_CASE("A leader is gone when somebody stands for election at its request") {
       .say(10'000, "node1", 3, Follows{});
   tale.ask(10'398, "node1", 4).lead(10'400, "node1", 4, {"node2"});
   const Incident incident = tale.teller.ended().incidents.front();
-  CHECK(to_text(incident.head) == "node0 handed over to node1.");
+  CHECK(to_text(incident.head) == "node0 transferred leadership to node1.");
   CHECK(incident.likely);
 }
 
@@ -175,7 +175,8 @@ TEST_CASE("Of many faults the newest are remembered") {
   tale.say(10'000, "node0", 2, Transfer{.to = "node1"});
   tale.say(10'001, "node1", 3, becomes(Role::candidate, RoleTaken::Why::asked))
       .lead(10'005, "node1", 3, {"node0", "node2"});
-  CHECK(headline_of_change(tale) == "The disk of node0 is full. It handed over to node1.");
+  CHECK(headline_of_change(tale) ==
+        "The disk of node0 is full. It transferred leadership to node1.");
 }
 
 namespace {
@@ -201,7 +202,7 @@ TEST_CASE("What a process still says after its farewell does not bring it back")
   tale.say(10'003, "node0", 2, Follows{"node0"});
   tale.loses(10'010, "node1", "node0").loses(10'010, "node2", "node0");
   elect_node1(tale);
-  CHECK(headline_of_change(tale) == "node0 was told to end. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 was shut down. node1 took over after 0.40 s.");
   CHECK(changes(tale) == 1);
 }
 
@@ -221,7 +222,7 @@ TEST_CASE("A process whose connections broke later had stood still before") {
   elect_node1(tale);
   tale.loses(11'000, "node1", "node0", Connection::Loss::other);
   tale.say(12'000, "node0", 2, Started{.had_data = true, .voters = {}});
-  CHECK(headline_of_change(tale) == "node0 stood still. node1 took over after 0.40 s.");
+  CHECK(headline_of_change(tale) == "node0 was paused. node1 took over after 0.40 s.");
 }
 
 TEST_CASE("A leader that gave up did so before it was started again") {
@@ -230,7 +231,7 @@ TEST_CASE("A leader that gave up did so before it was started again") {
   tale.say(10'500, "node1", 2, Started{.had_data = true, .voters = {}});
   tale.ask(10'898, "node1", 3).lead(10'900, "node1", 3, {"node2"});
   tale.say(12'000, "node0", 2, Started{.had_data = true, .voters = {}});
-  CHECK(headline_of_change(tale).starts_with("node0 and the others did not hear each other."));
+  CHECK(headline_of_change(tale).starts_with("node0 lost contact with the other nodes."));
 }
 
 TEST_CASE("Who is elected although it was removed is removed once more") {
@@ -248,7 +249,7 @@ TEST_CASE("Who is elected although it was removed is removed once more") {
   tale.say(9'600, "node0", 3, gives_up(RoleTaken::Why::removed));
   tale.say(9'602, "node1", 3, Follows{}).ask(9'900, "node1", 4).lead(9'902, "node1", 4, {"node2"});
   CHECK(to_text(tale.teller.ended().incidents.front().head) ==
-        "node0 was removed, as asked. node1 took over after 0.30 s.");
+        "node0 was removed on request. node1 took over after 0.30 s.");
 }
 
 TEST_CASE("Who hears what is confirmed has found the leader that it had missed") {
@@ -277,7 +278,7 @@ TEST_CASE("A majority that stood still together is one incident, with its true t
   REQUIRE(!story.incidents.empty());
   const Incident& incident = story.incidents.front();
   CHECK(to_text(incident.head) ==
-        "Two of three nodes were standing still. No write could be confirmed for 4.0 s.");
+        "Two of three nodes were paused. Writes were unavailable for 4.0 s.");
   CHECK(incident.leader == "node1");
   CHECK(!incident.likely);
 }
@@ -288,7 +289,7 @@ TEST_CASE("When all members end at once, they are one incident from then on") {
   tale.three_nodes().wait(10'000);
   tale.loses(10'004, "node1", "node2").loses(10'004, "node0", "node2");
   for (const Story& story : {tale.live(12'000), tale.live(16'000)}) {
-    CHECK(to_text(story.incidents.front().head) == "All three nodes are away.");
+    CHECK(to_text(story.incidents.front().head) == "All three nodes are unavailable.");
     CHECK(story.incidents.front().from.from_us / 1000 % 100'000 == 10'004);
     CHECK(story.incidents.at(1).kind == "first-election");
   }
@@ -309,7 +310,7 @@ TEST_CASE("Who listens only since a moment ago knows the leader, and since when"
     tale.say(5'000, member, 7, Follows{.leader = "node2", .for_us = 3'000'000, .voters = all});
   }
   const Now now = tale.live(6'000).now;
-  CHECK(Tale::head(now) == "All is well. node2 leads.");
+  CHECK(Tale::head(now) == "All is well. node2 is the leader.");
   CHECK(to_text(now.facts) == "For 4.0 s, in term 7. All three nodes are up; one may fail.");
 }
 

@@ -27,8 +27,8 @@ TEST_CASE("Who founded the cluster, and who joined") {
   const Story story = tale.live(3'000);
   REQUIRE(story.incidents.size() == 1);
   CHECK(to_text(story.incidents.front().head) ==
-        "node0 founded the cluster. node1 and node2 joined 1.5 s later.");
-  CHECK(story.incidents.front().kind == "cluster-founded");
+        "node0 bootstrapped the cluster. node1 and node2 joined 1.5 s later.");
+  CHECK(story.incidents.front().kind == "cluster-bootstrapped");
 }
 
 namespace {
@@ -67,7 +67,7 @@ TEST_CASE("Who joins later did not found the cluster: each time is the right one
   const Story story = tale.live(12'000);
   REQUIRE(story.incidents.size() == 2);
   CHECK(to_text(story.incidents.back().head) ==
-        "node0 founded the cluster. node1 and node2 joined within 3.0 s.");
+        "node0 bootstrapped the cluster. node1 and node2 joined within 3.0 s.");
   CHECK(to_text(story.incidents.front().head) == "node3 joined.");
   CHECK(story.incidents.front().from.from_us == Tale::midnight_us + 10'000'000);
 }
@@ -83,14 +83,15 @@ TEST_CASE("Who was removed does not hear the leader any more, and that is right"
   tale.loses(10'001, "node0", "node1", Connection::Loss::broke_off);
   tale.say(10'900, "node1", 2, Follows{});
   tale.wait(19'000, {"node0", "node2"});
-  CHECK(Tale::head(tale.live(18'900).now) == "All is well. node0 leads.");
+  CHECK(Tale::head(tale.live(18'900).now) == "All is well. node0 is the leader.");
   CHECK(to_text(tale.live(18'900).now.facts).ends_with("Both nodes are up; none may fail."));
   tale.say(19'000, "node0", 2, Transfer{.to = "node2"});
   tale.say(19'001, "node2", 3, asked_to_stand());
   tale.lead(19'003, "node2", 3, {"node0"});
   const Story story = tale.live(19'500);
   REQUIRE(story.incidents.size() == 3);
-  CHECK(to_text(story.incidents.front().head) == "node0 handed over to node2, as asked.");
+  CHECK(to_text(story.incidents.front().head) ==
+        "node0 transferred leadership to node2 on request.");
   CHECK(story.incidents.front().from.from_us == Tale::midnight_us + 19'000'000);
   REQUIRE(story.reign.size() == 3);
   CHECK(story.reign.at(1).from_us == Tale::midnight_us + 19'000'000);
@@ -119,31 +120,31 @@ TEST_CASE("Members that are told as a list: only what is new counts, and old lis
   tale.wait(90'000).say(90'000, "node0", 2, list(three, three, 20));
   tale.say(90'100, "node3", 2, list(three, four, 10));
   const Story story = tale.live(91'000);
-  CHECK(to_text(story.incidents.front().head) == "node3 was removed, as asked.");
+  CHECK(to_text(story.incidents.front().head) == "node3 was removed on request.");
   CHECK(story.incidents.size() == 3);
   CHECK(story.now.states.at(3).is == MemberState::Is::absent);
-  CHECK(Tale::head(story.now) == "All is well. node0 leads.");
+  CHECK(Tale::head(story.now) == "All is well. node0 is the leader.");
 }
 
 TEST_CASE("A follower that was down cost nothing") {
   Tale tale;
   tale.three_nodes().wait(10'000);
   tale.loses(10'000, "node0", "node1").loses(10'000, "node2", "node1");
-  CHECK(to_text(tale.live(11'000).incidents.front().head) == "node1 is down. node0 leads.");
+  CHECK(to_text(tale.live(11'000).incidents.front().head) == "node1 is down. node0 is the leader.");
   tale.wait(13'000, {"node0", "node2"})
       .say(13'200, "node1", 2, Started{.had_data = true})
       .say(13'210, "node1", 2, Follows{"node0"});
   const Incident away = tale.live(14'000).incidents.front();
-  CHECK(to_text(away.head) == "node1 was down for 3.2 s. node0 kept leading.");
-  CHECK(to_text(away.cost) == "Writes went on.");
-  CHECK(away.kind == "follower-away");
+  CHECK(to_text(away.head) == "node1 was down for 3.2 s. node0 remained the leader.");
+  CHECK(to_text(away.cost) == "Writes continued.");
+  CHECK(away.kind == "follower-unavailable");
 }
 
 TEST_CASE("When a majority is down, nothing can be confirmed") {
   Tale tale;
   tale.three_nodes().wait(10'000);
   tale.loses(10'000, "node0", "node1").loses(11'000, "node0", "node2");
-  CHECK(Tale::head(tale.live(11'100).now) == "No writes go through. 2 of 3 nodes are down.");
+  CHECK(Tale::head(tale.live(11'100).now) == "Writes are unavailable. 2 of 3 nodes are down.");
   tale.say(
       12'500,
       "node0",
@@ -154,9 +155,9 @@ TEST_CASE("When a majority is down, nothing can be confirmed") {
   tale.ask(16'700, "node0", 4).lead(16'800, "node0", 4, {"node1"});
   const Story story = tale.live(17'000);
   REQUIRE(story.incidents.size() == 2);
-  CHECK(story.incidents.front().kind == "majority-lost");
+  CHECK(story.incidents.front().kind == "quorum-lost");
   CHECK(to_text(story.incidents.front().head) ==
-        "Two of three nodes were down. No write could be confirmed for 5.8 s.");
+        "Two of three nodes were down. Writes were unavailable for 5.8 s.");
   CHECK(story.incidents.front().leader == "node0");
 }
 
@@ -170,7 +171,7 @@ TEST_CASE("Who goes away while too few are left is counted, too") {
   killed.kind = "kill";
   killed.members = {"node0"};
   tale.say(13'000, "", 0, killed);
-  CHECK(Tale::head(tale.live(14'000).now) == "No writes go through. 3 of 3 nodes are down.");
+  CHECK(Tale::head(tale.live(14'000).now) == "Writes are unavailable. 3 of 3 nodes are down.");
   CHECK(to_text(tale.live(14'000).incidents.front().head).starts_with("All three nodes are down."));
 }
 
@@ -185,7 +186,8 @@ TEST_CASE("Who was cut off does not say since when the leader is missing") {
   tale.say(19'001, "node2", 3, asked_to_stand());
   tale.lead(19'003, "node2", 3, {"node0"});
   const Story story = tale.live(19'100);
-  CHECK(to_text(story.incidents.front().head) == "node0 handed over to node2, as asked.");
+  CHECK(to_text(story.incidents.front().head) ==
+        "node0 transferred leadership to node2 on request.");
   CHECK(story.incidents.front().from.from_us == Tale::midnight_us + 19'000'000);
 }
 
@@ -202,13 +204,13 @@ TEST_CASE("What clients saw tells what an incident cost, and how a quiet stretch
   CHECK(to_text(story.incidents.front().cost) == "Writes waited 0.17 s at most; none was lost.");
   REQUIRE(story.quiet.size() == 1);
   CHECK(to_text(story.quiet.front().text) ==
-        "Quiet for 9.8 s. 240 writes, half of them within 2 ms.");
+        "No incidents for 9.8 s. 240 writes, p50 latency 2 ms.");
 }
 
 TEST_CASE("One write is no half of several") {
   Tale tale;
   tale.three_nodes().say(2'000, "", 0, WriteSeen{.took_us = 4'000}).wait(9'000);
-  CHECK(to_text(tale.live(9'000).quiet.front().text).ends_with("One write, within 4 ms."));
+  CHECK(to_text(tale.live(9'000).quiet.front().text).ends_with("One write, latency 4 ms."));
 }
 
 TEST_CASE("Quiet stretches lie between the incidents, and who led is told as a line") {
@@ -222,8 +224,8 @@ TEST_CASE("Quiet stretches lie between the incidents, and who led is told as a l
   tale.lead(75'002, "node1", 3, {"node0", "node2"});
   const Story story = tale.wait(675'000).live(675'003);
   REQUIRE(story.quiet.size() == 2);
-  CHECK(to_text(story.quiet.at(0).text) == "Quiet for 10 minutes.");
-  CHECK(to_text(story.quiet.at(1).text) == "Quiet for 75 s.");
+  CHECK(to_text(story.quiet.at(0).text) == "No incidents for 10 minutes.");
+  CHECK(to_text(story.quiet.at(1).text) == "No incidents for 75 s.");
   REQUIRE(story.reign.size() == 3);
   CHECK(story.reign.at(0).leader == "node0");
   CHECK(story.reign.at(1).leader.empty());

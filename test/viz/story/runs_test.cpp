@@ -43,10 +43,10 @@ TEST_CASE("After a fresh start, the terms and members of the old cluster do not 
     tale.say(9'000, member, 9, Ended{.why = Ended::Why::asked, .error = {}});
   }
   found(tale, 12'000, "new");
-  CHECK(Tale::head(tale.live(12'200).now) == "All is well. node0 leads.");
+  CHECK(Tale::head(tale.live(12'200).now) == "All is well. node0 is the leader.");
   const Story story = tale.live(12'200);
   CHECK(story.now.level == Level::ok);
-  CHECK(to_text(story.incidents.front().head) == "node0 founded the cluster.");
+  CHECK(to_text(story.incidents.front().head) == "node0 bootstrapped the cluster.");
   CHECK(story.incidents.at(1).to);
   CHECK(story.reign.back().term == 2);
 }
@@ -58,9 +58,9 @@ TEST_CASE("The same after a crash of all, as soon as the old ones are missed") {
   found(tale, 9'000, "new");
   wait(tale, 13'000, {{"node0", "new"}});
   const Story story = tale.live(13'000);
-  CHECK(Tale::head(story.now) == "All is well. node0 leads.");
-  CHECK(to_text(story.incidents.at(0).head) == "node0 was started again.");
-  CHECK(to_text(story.incidents.at(1).head) == "node0 founded the cluster.");
+  CHECK(Tale::head(story.now) == "All is well. node0 is the leader.");
+  CHECK(to_text(story.incidents.at(0).head) == "node0 was restarted.");
+  CHECK(to_text(story.incidents.at(1).head) == "node0 bootstrapped the cluster.");
 }
 
 TEST_CASE("A server that founds another cluster is missed in its own, and comes back to that") {
@@ -70,11 +70,11 @@ TEST_CASE("A server that founds another cluster is missed in its own, and comes 
   found(tale, 9'000, "new");
   const Runs runs = {{"node0", "new"}, {"node1", "old"}, {"node2", "old"}};
   wait(tale, 12'000, runs);
-  CHECK(Tale::head(tale.live(12'000).now) == "node0 is down. node1 leads.");
+  CHECK(Tale::head(tale.live(12'000).now) == "node0 is down. node1 is the leader.");
   tale.run = "old";
   tale.say(12'100, "node0", 9, Started{.had_data = false, .voters = {}});
   tale.say(12'200, "node0", 9, Follows{"node1"});
-  CHECK(Tale::head(tale.live(12'300).now) == "All is well. node1 leads.");
+  CHECK(Tale::head(tale.live(12'300).now) == "All is well. node1 is the leader.");
 }
 
 TEST_CASE("Who only stood still is missed no longer than that, in whatever cluster") {
@@ -83,9 +83,9 @@ TEST_CASE("Who only stood still is missed no longer than that, in whatever clust
   tale.three_nodes().wait(8'000).lead(8'500, "node1", 9, {"node0", "node2"});
   found(tale, 9'000, "new");
   wait(tale, 13'000, {{"node0", "new"}});
-  CHECK(Tale::head(tale.live(13'000).now) == "All is well. node0 leads.");
+  CHECK(Tale::head(tale.live(13'000).now) == "All is well. node0 is the leader.");
   wait(tale, 16'000, {{"node0", "new"}, {"node1", "old"}, {"node2", "old"}});
-  CHECK(Tale::head(tale.live(16'000).now) == "node0 is down. node1 leads.");
+  CHECK(Tale::head(tale.live(16'000).now) == "node0 is down. node1 is the leader.");
 }
 
 TEST_CASE("The old cluster is told of again when most of its members are back") {
@@ -101,7 +101,7 @@ TEST_CASE("The old cluster is told of again when most of its members are back") 
     tale.say(20'000, member, 2, Started{.had_data = true, .voters = all});
   }
   tale.lead(21'000, "node1", 3, {"node2"});
-  CHECK(Tale::head(tale.live(21'100).now) == "node0 is down. node1 leads.");
+  CHECK(Tale::head(tale.live(21'100).now) == "node0 is down. node1 is the leader.");
 }
 
 TEST_CASE("Who joins the new cluster is one of its members") {
@@ -121,7 +121,7 @@ TEST_CASE("Who joins the new cluster is one of its members") {
                           .index = 4});
   wait(tale, 12'000, {{"node0", "new"}, {"node1", "new"}});
   const Story story = tale.live(12'000);
-  CHECK(Tale::head(story.now) == "All is well. node0 leads.");
+  CHECK(Tale::head(story.now) == "All is well. node0 is the leader.");
   CHECK(story.members == all);
   CHECK(story.now.states.at(2).is == MemberState::Is::absent);
 }

@@ -12,7 +12,7 @@ TEST_CASE("A leader stood still from when it was missed until it spoke again") {
   tale.say(9'900, "node1", 2, Follows{});
   tale.ask(10'398, "node1", 3).lead(10'400, "node1", 3, {"node2"});
   tale.say(18'900, "node0", 3, Follows{"node1"});
-  CHECK(tale.last().find("node0 stood still for 9.0 s. node1 took over after 0.50 s.") !=
+  CHECK(tale.last().find("node0 was paused for 9.0 s. node1 took over after 0.50 s.") !=
         std::string::npos);
 }
 
@@ -22,7 +22,7 @@ TEST_CASE("Since when a follower stood still is known to a second") {
   tale.wait(12'000, {"node0", "node1"});
   tale.say(12'700, "node2", 2, Spoke{}).say(12'701, "node2", 2, Follows{"node0"});
   tale.wait(20'000);
-  CHECK(tale.last().find("node2 stood still for 2.7 to 3.7 s. node0 kept leading.") !=
+  CHECK(tale.last().find("node2 was paused for 2.7 to 3.7 s. node0 remained the leader.") !=
         std::string::npos);
 }
 
@@ -44,8 +44,8 @@ TEST_CASE("An entry that was thrown away belongs to one incident") {
   tale.wait(20'000);
   const Story story = tale.teller.ended();
   REQUIRE(story.incidents.size() == 3);  // with the first election
-  CHECK(to_text(story.incidents.at(0).cost).find("thrown away") != std::string::npos);
-  CHECK(to_text(story.incidents.at(1).cost).find("thrown away") == std::string::npos);
+  CHECK(to_text(story.incidents.at(0).cost).find("truncated") != std::string::npos);
+  CHECK(to_text(story.incidents.at(1).cost).find("truncated") == std::string::npos);
 }
 
 TEST_CASE("Without a majority the leader leads on for a moment") {
@@ -58,7 +58,7 @@ TEST_CASE("Without a majority the leader leads on for a moment") {
   tale.wait(14'000, {"node0"});
   const Incident incident = tale.live(14'000).incidents.front();
   CHECK(to_text(incident.head) == "Two of three nodes are down.");
-  CHECK(to_text(incident.cost) == "No write could be confirmed for the last 4.0 s.");
+  CHECK(to_text(incident.cost) == "Writes have been unavailable for 4.0 s.");
 }
 
 TEST_CASE("Who joins is known by the first list that is heard") {

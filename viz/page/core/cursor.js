@@ -37,9 +37,9 @@ export function seekerOf(store, choose) {
       let n = await nearestWith(text, from, step);
       if (n < 0) {
         n = await nearestWith(text, step > 0 ? -1 : store.position, step);
-        said = n < 0 ? `no event holds “${text}”`
-          : n === from ? `no other event holds “${text}”`
-            : `“${text}”: from the ${step > 0 ? "beginning" : "end"} again`;
+        said = n < 0 ? `no event contains “${text}”`
+          : n === from ? `no other event contains “${text}”`
+            : `“${text}”: search wrapped to the ${step > 0 ? "start" : "end"}`;
       }
       if (n >= 0) await jump(n);
     } catch (error) {
@@ -70,7 +70,7 @@ export function seekerOf(store, choose) {
       if (store.loading) await pause(50);
       else await (known ? store.loadAround(near) : store.loadEarlier());
     }
-    store.notice = `the event ${id} of the link is not in vizor’s record`;
+    store.notice = `the linked event ${id} is not in vizor’s event log`;
     store.changed();
   };
   return { jump, find, openMoment };

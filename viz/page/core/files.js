@@ -25,7 +25,7 @@ const BATCH = 5000;
 export function openRecord(store, text, name, now, told) {
   const { events, bad, why, cut } = readLines(text);
   if (events.length === 0) {
-    return `${name} has no event${bad > 0 ? `: ${why}` : ""}; it takes one JSON object a line`;
+    return `${name} has no events${bad > 0 ? `: ${why}` : ""}; expected one JSON object per line`;
   }
   source.local = events;
   const { length } = events;
@@ -39,7 +39,7 @@ export function openRecord(store, text, name, now, told) {
   const counters = { events: length, malformed: bad };
   store.state = stateOf(store.replay.live, told ?? { counters });
   store.setPhase({ name: "file", since: now, retryAt: 0, why: name });
-  const notes = [bad > 0 ? `${bad} lines were no events, the first: ${why}` : "",
+  const notes = [bad > 0 ? `invalid lines: ${bad}, first at ${why}` : "",
     cut ? `only the first ${LINES_MAX} lines were read` : ""].filter(Boolean);
   return [`${name}: ${length} events`, ...notes].join("; ");
 }
@@ -77,7 +77,7 @@ function readLines(text) {
  */
 function checked(value) {
   if (typeof value?.type !== "string" || typeof value.node !== "string") {
-    throw new Error("an event has a type and a node");
+    throw new Error("an event needs a type and a node");
   }
   const at = Number(value.at ?? value.wall ?? value.hlc?.[0]);
   const d = value.d && typeof value.d === "object" ? value.d : {};

@@ -96,7 +96,7 @@ function valuesOf(text) {
 function mistakeIn(term) {
   if (term.values.some((value) => value === "")) return `“${term.field}” needs a value.`;
   const ordered = ORDERED_FIELDS.includes(term.field);
-  if (!ordered && term.op !== ":") return `“${term.field}” is compared with “:” only.`;
+  if (!ordered && term.op !== ":") return `“${term.field}” supports only “:”.`;
   if (ordered && term.op !== ":" && term.values.length > 1) {
     return `“${term.field}${term.op}” takes one value.`;
   }
@@ -104,7 +104,7 @@ function mistakeIn(term) {
     return `“${term.field}” needs a number, as in ${term.field}>=3.`;
   }
   if (term.field === "lvl" && !term.values.every((value) => LEVELS.includes(value))) {
-    return `“lvl” is one of ${LEVELS.join(", ")}.`;
+    return `“lvl” must be one of ${LEVELS.join(", ")}.`;
   }
   return "";
 }

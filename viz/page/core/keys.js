@@ -9,51 +9,51 @@ const EARLY_MAX = 20;
 
 /** @type {Binding[]} keys, and what the help says of them */
 export const BINDINGS = `
-Space pause, or go on live
-l follow live: the newest event
-ArrowLeft the event before
-ArrowRight the next event
-Shift+ArrowLeft the notable event before: role, vote, commit by quorum, fault, client
-Shift+ArrowRight the next notable event
-[ the election before
-] the next election
-{ the fault before: also starts and stops
-} the next fault
-! the next broken rule
-c to the cause of the event
-C mark the whole chain of causes
-e to what the event led to
-, the event before of the same node
-. the next event of the same node
+Space pause or resume
+l follow live: go to the latest event
+ArrowLeft previous event
+ArrowRight next event
+Shift+ArrowLeft previous notable event: role, vote, commit by quorum, fault, client
+Shift+ArrowRight next notable event
+[ previous election
+] next election
+{ previous fault, start or stop
+} next fault, start or stop
+! next invariant violation
+c go to the event's cause
+C highlight the causal chain
+e go to the event's effect
+, previous event on the same node
+. next event on the same node
 p play from the cursor, or stop
 j|ArrowDown next row
-k|ArrowUp row before
-PageDown one page on
-PageUp one page back
-Home first row; once more: load earlier
+k|ArrowUp previous row
+PageDown next page
+PageUp previous page
+Home first row; press again to load earlier events
 End last row
 Enter open or close the event's details
-/ to the filter
-F to the box that finds in the whole record
-n find the next
-N find the one before
+/ filter events
+F search all events
+n next match
+N previous match
 h show or hide heartbeats
-1|2|3|4|5|6|7|8|9|0 the views
+1|2|3|4|5|6|7|8|9|0 switch view
 v events by node, or flat
-w space–time: nearer
-s space–time: farther
+w space–time: zoom in
+s space–time: zoom out
 a space–time: earlier
 d space–time: later
 f space–time: fit, back to the cursor
 g space–time: by time, or in equal steps
 y copy a link to this moment
 Y copy the event as JSON
-x export what is loaded
+x export the loaded events
 o open logs or recorded events
 t theme: auto, light, dark
-P presenter: larger, less of it
+P presenter mode: larger text, less detail
 ? this help
-Escape leave the filter, clear the choice
+Escape leave the filter, clear the selection
 `.trim().split("\n").map((line) => {
   const [keys = "", ...words] = line.split(" ");
   return { keys: keys.split("|"), text: words.join(" ") };

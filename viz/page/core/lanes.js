@@ -1,7 +1,7 @@
 // What the space–time diagram shows of a stretch of time: bars, arrows, dots and faults. Pure: from
 // the events and the model at the stretch's beginning.
 
-import { faultWords, ROUTINE } from "./schema.js";
+import { faultWords, isReply, ROUTINE } from "./schema.js";
 
 /** Arrows of one picture; beyond it heartbeats are folded. */
 const ARROWS_MAX = 3000;
@@ -175,7 +175,7 @@ class Builder {
       const [from, to] = [this.lanes.get(String(event.node)), this.lanes.get(String(d["to"]))];
       if (from === undefined || to === undefined) return;
       this.sent.set(id, { sent: event.n, end: -1, sentAt: event.at, endAt: event.at, from, to,
-        kind: String(d["kind"]), lost: false, answer: /Reply/.test(String(d["kind"])), routine });
+        kind: String(d["kind"]), lost: false, answer: isReply(String(d["kind"])), routine });
       return;
     }
     const arrow = this.sent.get(id);
@@ -226,10 +226,10 @@ function labelOf(event, type, d) {
     case "role.change": return d["to"] === "follower" ? "" : `${d["to"]} T${event.term}`;
     case "vote": return d["granted"] && !d["pre"] ? "" : null;
     case "commit": return d["by"] === "quorum" ? "" : null;
-    case "log.truncate": return `removes ${d["from"]} to ${d["old_last"]}`;
+    case "log.truncate": return `truncates ${d["from"]} to ${d["old_last"]}`;
     case "node.stop": return "stops";
     case "node.start": return "starts";
-    case "check.violation": return "rule broken";
+    case "check.violation": return "violation";
     case "client.req": return "";
     default: return null;
   }

@@ -43,8 +43,8 @@ async function holdsEvents(file) {
  * @returns {Promise<Opened>} rejects with a sentence
  */
 export async function openLogs(files) {
-  if (files.length > FILES_MAX) throw new Error(`${files.length} files are too many at once: ` +
-    `vizor reads ${FILES_MAX}`);
+  if (files.length > FILES_MAX) throw new Error(`too many files (${files.length}): ` +
+    `open at most ${FILES_MAX} at a time`);
   const [first] = files;
   const own = files.length === 1 && first && await holdsEvents(first) ? first : null;
   try {
@@ -66,16 +66,16 @@ async function explained(files) {
   const form = new FormData();
   for (const file of files) form.append("file", file, file.name);
   const answer = await fetch("api/explain", { method: "POST", body: form }).catch(() => {
-    throw new Error("vizor does not answer, which reads the logs of other programs");
+    throw new Error("cannot analyze these logs: vizor is not responding");
   });
   const text = await answer.text();
   const cut = text.indexOf("\n");
   const told = parsed(cut < 0 ? text : text.slice(0, cut));
   if (!answer.ok || !told?.story) {
-    throw new Error(told?.error?.message ?? `vizor answered ${answer.status} to these files`);
+    throw new Error(told?.error?.message ?? `vizor returned HTTP ${answer.status} for these files`);
   }
   const { source, story, lines = 0, left_out: left = 0, summary = "", checks = [] } = told;
-  const more = left > 0 ? [`The views have not all of it: ${left} events are left out.`] : [];
+  const more = left > 0 ? [`The views are incomplete: ${left} events are omitted.`] : [];
   return { name: visible(source || files.map((file) => file.name).join(", "), 80), story, lines,
     text: cut < 0 ? "" : text.slice(cut + 1), inferred: true, checks,
     summary: String(summary).split("\n").filter(Boolean).concat(more) };

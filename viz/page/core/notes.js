@@ -20,8 +20,8 @@ export class KeyNotes {
   take({ n, at, node, type, d = {} }) {
     if (type === "client.req" && d["kind"] === "keepalive") {
       keep(this.signs, n, { at, lease: whole(d["lease"]) });
-    } else if (type === "client.resp" && Array.isArray(d["told"])) {
-      const told = d["told"].map((one) => ({ key: words(one?.key), rev: whole(one?.rev) }));
+    } else if (type === "client.resp" && Array.isArray(d["watch_events"])) {
+      const told = d["watch_events"].map((one) => ({ key: words(one?.key), rev: whole(one?.rev) }));
       keep(this.tellings, n, { at, node: String(node), told });
     }
   }

@@ -83,7 +83,7 @@ export async function ask(path) {
  */
 export async function checked(path, how) {
   const answer = await fetch(path, how);
-  if (!answer.ok) throw new Error(`vizor answered ${answer.status} to a request for ${path}`);
+  if (!answer.ok) throw new Error(`vizor returned HTTP ${answer.status} for ${path}`);
   return answer;
 }
 

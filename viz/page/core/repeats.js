@@ -39,14 +39,14 @@ export class Repeated {
   }
 
   /**
-   * "10 heartbeats of node2 reach nobody"
+   * "10 heartbeats from node2 reach no peer"
    * @param {string} text what the first one says
    * @param {number} others how many nodes there are besides the sender
    */
   say(text, others) {
     if (this.from === "") return `${this.count} × ${withoutTime(text)}`;
-    const what = `${this.count} ${this.beats ? "heartbeats of" : "messages of"} ${this.from}`;
-    return this.to.length >= Math.max(others, 1) ? `${what} reach nobody`
+    const what = `${this.count} ${this.beats ? "heartbeats from" : "messages from"} ${this.from}`;
+    return this.to.length >= Math.max(others, 1) ? `${what} reach no peer`
       : `${what} do not reach ${this.to.join(", ")}`;
   }
 }

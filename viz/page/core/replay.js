@@ -154,7 +154,7 @@ function verdictOf(state, model) {
   const up = all.filter(([, node]) => node.alive === "up").length;
   const census = `${up} of ${all.length} up`;
   const faults = [...new Set(state.faults.map((fault) => fault.kind))].join(", ");
-  const end = faults === "" ? [] : [`${faults} in force`];
+  const end = faults === "" ? [] : [`${faults} active`];
   if (leader !== null) {
     const stale = all.filter(([name, node]) => name !== leader && node.role === "leader" &&
       node.alive === "up")
@@ -183,5 +183,5 @@ function electionText(state, model, voters) {
   const need = Math.floor(voters / 2) + 1;
   const votes = `${name} has ${node.votes.length} of ${need} votes needed`;
   return node.role === "candidate" ? `election in term ${node.term}: ${votes}`
-    : `no leader in term ${node.term}: ${name} asks whether it could win`;
+    : `no leader in term ${node.term}: ${name} is requesting pre-votes`;
 }

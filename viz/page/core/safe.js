@@ -35,7 +35,7 @@ export function visible(value, max = TEXT_MAX) {
 export function visibleBlock(text, max) {
   const lines = text.slice(0, max).split("\n");
   const shown = lines.map((line) => visible(line, max)).join("\n");
-  return text.length > max ? `${shown}\n… cut after ${max} characters` : shown;
+  return text.length > max ? `${shown}\n… truncated after ${max} characters` : shown;
 }
 
 /**

@@ -49,7 +49,7 @@ const KINDS = table(`
   msg.send message out message
   msg.recv message in message
   msg.drop dropped cross fault
-  peer.conn link link message
+  peer.conn peer link message
   log.append append plus store
   log.truncate truncate scissors fault
   log.persist disk disk store
@@ -57,7 +57,7 @@ const KINDS = table(`
   progress progress out store
   commit commit check commit
   apply apply gear commit
-  decide decision gear commit
+  txn.apply txn gear commit
   snap.begin snapshot camera store
   snap.end snapshot camera store
   snap.install snapshot camera store
@@ -127,6 +127,14 @@ export function paperOf(type) {
 }
 
 /**
+ * Whether a message is drawn as a reply. WriteInProgress precedes a reply that awaits an fsync.
+ * @param {string} kind
+ */
+export function isReply(kind) {
+  return kind.endsWith("Reply") || kind === "WriteInProgress";
+}
+
+/**
  * The flags of the events one steps to: roles, votes, commits by quorum, removals, faults, clients.
  * @param {import("./types.js").ClusterEvent} event
  */
@@ -159,7 +167,7 @@ export function keysOf(event) {
   const details = event.d;
   if (!details) return [];
   const keys = typeof details["key"] === "string" ? [details["key"]] : [];
-  const lists = [details["entries"], details["keys"], details["told"]];
+  const lists = [details["entries"], details["keys"], details["watch_events"]];
   for (const entry of lists.flatMap((list) => Array.isArray(list) ? list : [])) {
     if (entry && typeof entry.key === "string" && entry.key !== "") keys.push(entry.key);
   }
@@ -203,7 +211,7 @@ export function summaryOf(details) {
  */
 export function faultWords(event) {
   const [, told] = words(event.text).split(/ fault (?:begins|ends): /);
-  return told || `${words(event.d?.["kind"]) || "fault"} of ${placeOf(event)}`;
+  return told || `${words(event.d?.["kind"]) || "fault"} on ${placeOf(event)}`;
 }
 
 /**

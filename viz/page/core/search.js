@@ -168,7 +168,7 @@ const KEY_EVENTS_MAX = 100;
  * @param {number} before
  */
 export async function eventsOfKeys(before) {
-  const texts = ['"src":"propose"', '"type":"decide"', '"type":"apply"'];
+  const texts = ['"src":"propose"', '"type":"txn.apply"', '"type":"apply"'];
   const numbers = await Promise.all(texts.map((text) => newestWith(text, KEY_EVENTS_MAX, before)));
   return eventsAt(numbers.flat());
 }

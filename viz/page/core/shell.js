@@ -44,7 +44,7 @@ export function styled(name) {
   const link = document.createElement("link");
   const done = new Promise((loaded, failed) => {
     Object.assign(link, { rel: "stylesheet", href: name, onload: loaded,
-      onerror: () => failed(new Error(`vizor does not answer to a request for ${name}`)) });
+      onerror: () => failed(new Error(`could not load ${name} from vizor`)) });
   });
   done.catch(() => styles.delete(name));
   styles.set(name, done);

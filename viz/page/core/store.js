@@ -117,7 +117,7 @@ export class Store {
 
   #restarted() {
     this.modelKey = "";
-    this.notice = "vizor began a new record; the page follows it";
+    this.notice = "vizor started a new event log; now showing the new events";
     this.#rebuild();
     this.follow();
   }

@@ -5,12 +5,12 @@ import { Tail } from "./tail.js";
 
 /** @typedef {string|{t: string, ids?: string[], term?: number, strong?: boolean}} Part */
 /** @typedef {Part[]} Text a sentence or a few */
-/** @typedef {{is: string, term?: number, cut?: boolean, still?: boolean}} MemberState */
+/** @typedef {{role: string, term?: number, partitioned?: boolean, paused?: boolean}} MemberState */
 /**
  * @typedef {object} Row one station of an incident
  * @property {number} at µs
  * @property {number} [to] µs: a clock that tells whole seconds knows a span only
- * @property {string} mark
+ * @property {string} icon
  * @property {string} member
  * @property {Text} text
  * @property {Text} [why]
@@ -18,7 +18,7 @@ import { Tail } from "./tail.js";
  * @property {[string, boolean][]} [votes] who answered `member`, and whether with yes
  * @property {MemberState[]} states from here on, in the order of the members
  * @property {Text} [until_next]
- * @property {boolean} [unserved] from here on no write can be confirmed
+ * @property {boolean} [writes_unavailable] from here on no write can be confirmed
  */
 /**
  * @typedef {object} Incident
@@ -27,18 +27,18 @@ import { Tail } from "./tail.js";
  * @property {number|null} to µs; null: it is still going on
  * @property {string} [kind]
  * @property {string} [level] ok, warn or bad
- * @property {Text} head
- * @property {Text} [cost]
+ * @property {Text} title
+ * @property {Text} [impact]
  * @property {Text} [cause]
  * @property {boolean} [likely] of `cause`
  * @property {MemberState[]} before
- * @property {Row[]} rows
+ * @property {Row[]} steps
  */
 /**
  * @typedef {object} Now
  * @property {number} at µs
  * @property {string} level
- * @property {Text[]} head
+ * @property {Text[]} title
  * @property {Text} [facts]
  * @property {MemberState[]} states
  */
@@ -51,7 +51,7 @@ import { Tail } from "./tail.js";
  * @typedef {object} Moment what headline and nodes show
  * @property {number} at µs; 0: now
  * @property {string} level
- * @property {Text[]} head
+ * @property {Text[]} title
  * @property {Text} facts
  * @property {boolean} likely of the facts
  * @property {string[]} members
@@ -62,7 +62,7 @@ import { Tail } from "./tail.js";
 
 /** More incidents than these are not kept: the oldest go. */
 export const INCIDENTS_MAX = 200;
-const WELL = ["leads", "follows", "learns", "absent"];
+const WELL = ["leader", "follower", "learner", "absent"];
 
 export class Story {
   constructor() {
@@ -71,11 +71,11 @@ export class Story {
     /** @type {Now|null} */
     this.now = null;
     /** @type {Reign[]} */
-    this.reign = [];
+    this.leaders = [];
     /** The newest first. @type {Incident[]} */
     this.incidents = [];
     /** The newest first. @type {Quiet[]} */
-    this.quiet = [];
+    this.healthy_periods = [];
     /** @type {Phase} */
     this.phase = { name: "connecting", since: 0, retryAt: 0, why: "" };
     /** What was read instead of a live cluster; empty: it is live. */
@@ -173,15 +173,15 @@ export class Story {
    * Takes what has changed: a field replaces the one before, incidents are merged.
    * @param {Partial<Story> & {gone?: string[]}} news gone: incidents that are told no more
    */
-  update({ members, now, reign, quiet, incidents, gone = [] }) {
+  update({ members, now, leaders, healthy_periods, incidents, gone = [] }) {
     this.told = true;
     if (members) this.members = members;
     if (now) {
-      this.now = { ...now, head: now.head ?? [], states: now.states ?? [] };
+      this.now = { ...now, title: now.title ?? [], states: now.states ?? [] };
       this.ahead = now.at - Date.now() * 1000;
     }
-    if (reign) this.reign = reign.map((one) => ({ ...one, leader: one.leader || null }));
-    if (quiet) this.quiet = quiet;
+    if (leaders) this.leaders = leaders.map((one) => ({ ...one, leader: one.leader || null }));
+    if (healthy_periods) this.healthy_periods = healthy_periods;
     if (!incidents) return;
     const ids = new Set(gone.concat(incidents.map(({ id }) => id)));
     const others = this.incidents.filter(({ id }) => !ids.has(id));
@@ -195,7 +195,8 @@ export class Story {
    * @param {string} [source]
    */
   begin(whole, source = "") {
-    Object.assign(this, { members: [], now: null, reign: [], incidents: [], quiet: [], source });
+    Object.assign(this,
+      { members: [], now: null, leaders: [], incidents: [], healthy_periods: [], source });
     this.update(whole);
     this.onChange();
   }
@@ -217,13 +218,14 @@ export class Story {
   get open() {
     const { incidents, chosen } = this;
     return incidents.find(({ id }) => id === chosen) ??
-      incidents.find(({ kind, to }) => kind === "rule-broken" && to === null) ?? incidents[0];
+      incidents.find(({ kind, to }) => kind === "invariant-violated" && to === null) ??
+      incidents[0];
   }
 
   /** The row at the cursor, of the open incident; -1: the cursor is at the end. */
   get row() {
     const { open, chosen, wanted } = this;
-    return open?.id === chosen && wanted < open.rows.length ? wanted : -1;
+    return open?.id === chosen && wanted < open.steps.length ? wanted : -1;
   }
 
   /**
@@ -267,7 +269,7 @@ export class Story {
     const { open } = this;
     if (!open) return false;
     const row = this.row + by;
-    if (row < 0 || row >= open.rows.length) return false;
+    if (row < 0 || row >= open.steps.length) return false;
     this.choose(open.id, row);
     return true;
   }
@@ -298,7 +300,7 @@ export class Story {
   get moment() {
     const { now, members, seen } = this;
     const open = seen ? this.#during(seen.at) : this.open;
-    const row = open?.rows[seen ? rowAt(open, seen.at) : this.row];
+    const row = open?.steps[seen ? rowAt(open, seen.at) : this.row];
     if (open && row) return { ...momentOf(open, row, members), at: seen?.at ?? row.at };
     if (seen?.at || !now || members.length === 0) return seen;
     return { likely: false, votes: [], member: "", ...now, at: 0, members,
@@ -319,8 +321,8 @@ export class Story {
  * @param {Incident} incident
  * @returns {Incident}
  */
-function completed({ to = null, head = [], before = [], rows = [], ...rest }) {
-  return { ...rest, to, head, before, rows: rows.map((row) =>
+function completed({ to = null, title = [], before = [], steps = [], ...rest }) {
+  return { ...rest, to, title, before, steps: steps.map((row) =>
     ({ ...row, member: row.member ?? "", text: row.text ?? [], states: row.states ?? [] })) };
 }
 
@@ -329,8 +331,8 @@ function completed({ to = null, head = [], before = [], rows = [], ...rest }) {
  * @param {Incident} incident
  * @param {number} at µs
  */
-function rowAt({ rows }, at) {
-  return rows.filter((row) => row.at <= at).length - 1;
+function rowAt({ steps }, at) {
+  return steps.filter((row) => row.at <= at).length - 1;
 }
 
 /**
@@ -340,8 +342,9 @@ function rowAt({ rows }, at) {
  * @returns {Moment}
  */
 function momentOf(incident, { at, text, why = [], likely = false, ...row }, members) {
-  const well = row.states.every(({ is, cut, still }) => WELL.includes(is) && !cut && !still);
-  return { at, level: row.unserved ? "bad" : well ? "ok" : "warn", head: [text], members,
-    facts: why.length > 0 ? why : incident.head, likely: likely && why.length > 0,
+  const well = row.states.every(({ role, partitioned, paused }) =>
+    WELL.includes(role) && !partitioned && !paused);
+  return { at, level: row.writes_unavailable ? "bad" : well ? "ok" : "warn", title: [text], members,
+    facts: why.length > 0 ? why : incident.title, likely: likely && why.length > 0,
     states: row.states, votes: row.votes ?? [], member: row.member };
 }

@@ -47,7 +47,7 @@ export class EntryTree {
     switch (event.type) {
       case "log.append": return this.#append(event);
       case "apply": return this.#reveal(event.d);
-      case "decide": return this.#decide(event.d);
+      case "txn.apply": return this.#decide(event.d);
     }
   }
 

@@ -27,7 +27,7 @@
  * @property {number} count how often it was looked at
  * @property {number} [upto] the log index up to which it was
  * @property {string} [missing] which evidence is missing
- * @property {string[]} [witnesses] ids of events
+ * @property {string[]} [evidence] ids of events
  */
 
 /**

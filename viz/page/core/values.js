@@ -37,7 +37,7 @@ function writesOf(entry) {
   const keys = entry.done?.["keys"];
   return !Array.isArray(keys) ? [] : keys.map((one) => ({ entry, key: words(one?.key),
     val: words(one?.val), vlen: whole(one?.vlen), lease: whole(one?.lease),
-    gone: one?.gone === true }));
+    gone: one?.deleted === true }));
 }
 
 /**
@@ -107,7 +107,7 @@ export function leasesOf(model, values) {
   /** @type {Map<number, Lease>} */
   const leases = new Map();
   for (const entry of entriesOf(model, node.tip, node.applied).reverse()) {
-    const { granted, ended } = entry.done ?? {};
+    const { granted, revoked_leases: ended } = entry.done ?? {};
     for (const one of Array.isArray(granted) ? granted : []) {
       const id = whole(one?.lease);
       leases.set(id, { id, us: whole(one?.ttl_us), entry, keys: [] });

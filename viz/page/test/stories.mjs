@@ -9,8 +9,8 @@ export const STORIES = Object.fromEntries(
   ["idle", "killed", "partition", "nine", "etcd"].map((name) => [name, read(name)]));
 
 /** What vizor tells when nothing has reported yet. */
-export const NOTHING = { members: [], now: { at: 0, level: "ok", head: [], facts: [], states: [] },
-  reign: [], incidents: [], quiet: [] };
+export const NOTHING = { members: [], now: { at: 0, level: "ok", title: [], facts: [], states: [] },
+  leaders: [], incidents: [], healthy_periods: [] };
 
 /** A story of nine nodes as one of so many: who is not there anew only follows. */
 export function withMembers(story, count) {
@@ -20,7 +20,7 @@ export function withMembers(story, count) {
     ...(row.votes && { votes: row.votes.filter(([name]) => members.includes(name)) }) });
   return { ...story, members, now: { ...story.now, states: fit(story.now.states) },
     incidents: story.incidents.map((one) => ({ ...one, before: fit(one.before),
-      rows: one.rows.filter((row) => members.includes(row.member)).map(known) })) };
+      steps: one.steps.filter((row) => members.includes(row.member)).map(known) })) };
 }
 
 /** The same when those from `first` on are down, in vizor's words. */
@@ -29,8 +29,8 @@ export function withDown(story, first, count) {
   const names = members.slice(first, first + count);
   const trouble = `${names.slice(0, 3).join(", ")} and ${count - 3} others are down.`;
   const states = now.states.map((state, at) =>
-    at >= first && at < first + count ? { is: "down", term: state.term } : state);
-  return { ...story, now: { ...now, level: "warn", head: [[trouble], now.head[1]], states } };
+    at >= first && at < first + count ? { role: "down", term: state.term } : state);
+  return { ...story, now: { ...now, level: "warn", title: [[trouble], now.title[1]], states } };
 }
 
 /** The same with other names. */

@@ -131,7 +131,7 @@ export class Story {
     const up = this.alive().length;
     const parts = [this.leader ? `${this.leader} leads term ${this.term}` : "no leader",
       `${up} of ${this.names.length} up`, `${this.index} committed`];
-    if (this.state.faults.length > 0) parts.push(`${this.state.faults[0].kind} in force`);
+    if (this.state.faults.length > 0) parts.push(`${this.state.faults[0].kind} active`);
     const level = this.leader ? (up === this.names.length ? "ok" : "warn") : "bad";
     this.state.verdict = { level, text: parts.join(" · ") };
     this.state.leader = this.leader;

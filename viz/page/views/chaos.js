@@ -28,7 +28,7 @@ export class ChaosView extends HTMLElement {
     this.key = "";
     this.node = el("select", { "aria-label": "node" });
     this.peer = el("select", { "aria-label": "peer" });
-    this.time = box("time", "200ms");
+    this.time = box("delay", "200ms");
     this.name = box("key", "");
     this.value = box("value", "");
     this.said = el("pre", { "aria-live": "polite" });
@@ -60,13 +60,13 @@ export class ChaosView extends HTMLElement {
   /** @param {string} verb */
   async #order(verb) {
     setText(this.said, "…");
-    const wish = { do: verb, node: this.node.value, peer: this.peer.value, time: this.time.value,
-      key: this.name.value, value: this.value.value };
+    const wish = { action: verb, node: this.node.value, peer: this.peer.value,
+      time: this.time.value, key: this.name.value, value: this.value.value };
     let text;
     try {
       const answer = await fetch("api/command", { method: "POST", body: JSON.stringify(wish) });
       const told = await answer.json();
-      text = answer.ok ? `$ ${told.command}\n${told.said}` : told.error.message;
+      text = answer.ok ? `$ ${told.command}\n${told.output}` : told.error.message;
     } catch (error) {
       text = String(error);
     }

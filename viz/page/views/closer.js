@@ -14,7 +14,7 @@ const ROWS = [["log", "Log"], ["events", "Events"], ["ring", "Ring"], ["kv", "Ke
   ["checks", "Checks"]];
 
 /** Logs for people tell who led, and not what was stored. */
-const ABSENT = "not in such logs";
+const ABSENT = "not in these logs";
 const ROWS_SHOWN = 5;
 const KEY_MAX = 24;
 const JUST_US = 1_000_000;
@@ -27,10 +27,10 @@ function rulesOf(checks) {
   const count = (/** @type {string} */ word) =>
     checks.filter(({ verdict }) => verdict === word).length;
   const [held, broken] = [count("holds"), count("violated")];
-  if (checks.length === 0) return ["whether the rules of Raft hold", "ArrowRight", ""];
-  if (broken > 0) return [`${broken} of ${checks.length} rules broken`, "cross", "bad"];
-  return held === checks.length ? [`all ${held} rules hold`, "check", "ok"]
-    : [`${held} of ${checks.length} rules hold, the others are not known`, "ArrowRight", ""];
+  if (checks.length === 0) return ["Raft’s safety invariants", "ArrowRight", ""];
+  if (broken > 0) return [`${broken} of ${checks.length} invariants violated`, "cross", "bad"];
+  return held === checks.length ? [`all ${held} invariants hold`, "check", "ok"]
+    : [`${held} of ${checks.length} invariants hold, the rest unknown`, "ArrowRight", ""];
 }
 
 /** @param {string} path */
@@ -50,12 +50,12 @@ function textsOf({ file, tail, clock, live }, count) {
   const { at, write } = tail;
   return {
     log: live && at > 0 ? `last entry ${ago(at)}`
-      : file?.inferred ? ABSENT : "what each node stored",
-    kv: live && write.at > 0 ? `last written: ${visible(write.key, KEY_MAX)}, ${ago(write.at)}`
-      : file?.inferred ? ABSENT : `what the store holds${live ? ", with -trace full" : ""}`,
-    ring: "who talks to whom",
-    events: count > 0 ? `${grouped(count)} ${file ? "lines" : live ? "so far" : "in all"}`
-      : "each of them",
+      : file?.inferred ? ABSENT : "each node’s Raft log",
+    kv: live && write.at > 0 ? `last write: ${visible(write.key, KEY_MAX)}, ${ago(write.at)}`
+      : file?.inferred ? ABSENT : `keys and values${live ? ", with -trace full" : ""}`,
+    ring: "messages between nodes",
+    events: count > 0 ? `${grouped(count)} ${file ? "lines" : live ? "so far" : "in total"}`
+      : "all events",
   };
 }
 
@@ -103,7 +103,7 @@ export class CloserView extends HTMLElement {
   }
 
   connectedCallback() {
-    this.append(el("h2", { class: "part" }, "Look closer"),
+    this.append(el("h2", { class: "part" }, "Details"),
       el("ul", {}, ...this.rows.map(({ link }) => el("li", {}, link))), this.report);
   }
 
@@ -144,7 +144,7 @@ export class CloserView extends HTMLElement {
     const count = source === "" ? state?.counters["events"] ?? 0 : file?.lines ?? 0;
     /** @type {Record<string, string>} */
     const texts = { ...textsOf(story, count), checks: rules };
-    const text = open?.rows[row]?.text ?? [];
+    const text = open?.steps[row]?.text ?? [];
     const proof = text.flatMap((part) => (typeof part === "string" ? [] : part.ids ?? []))[0];
     const isDue = performance.now() - this.countedAt > COUNT_EVERY_MS && !document.hidden;
     if (source === "" && (count > 0 || tail.before > 0) && isDue) void this.#ask(story);
@@ -153,7 +153,7 @@ export class CloserView extends HTMLElement {
     this.key = key;
     const said = (file?.summary ?? []).map((line) => el("p", {}, visible(line)));
     this.report.replaceChildren(...(said.length > 0
-      ? [el("h2", { class: "part" }, "What was read"), ...said] : []));
+      ? [el("h2", { class: "part" }, "Input summary"), ...said] : []));
     for (const { view, text: words, mark, link } of this.rows) {
       setText(words, texts[view] ?? "");
       link.href = addressOf(view, proof);

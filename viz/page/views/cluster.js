@@ -4,6 +4,7 @@ import { bdi, el, icon, iconPath, scrollBox, setAttribute, setText, svg } from "
 import { flightsOf } from "../core/flights.js";
 import { nodeNames, roleWord, termColour } from "../core/roles.js";
 import { visible } from "../core/safe.js";
+import { isReply } from "../core/schema.js";
 import { age, grouped } from "../core/time.js";
 
 export const NODES_SHOWN = 16;
@@ -43,7 +44,7 @@ export class ClusterView extends HTMLElement {
         transform: "rotate(45)" },
       svg("path", { d: "M0 0v6", class: "hatch" }));
     this.picture = svg("svg", { class: "ring", role: "img",
-      "aria-label": "the nodes in a ring; the table beside it tells the same" },
+      "aria-label": "the nodes in a ring; the table has the same data" },
       svg("defs", {}, stripes),
       this.leads, this.links, this.ring, this.flights);
     const head = COLUMNS.map((name) => el("th", { scope: "col" }, name));
@@ -53,7 +54,7 @@ export class ClusterView extends HTMLElement {
         el("table", { class: "nodes" }, el("thead", {}, el("tr", {}, ...head)), this.body)),
       this.more, this.counters,
       el("p", { class: "note legend" }, "Thick with a crown: leader. Dashed: candidate. " +
-        "Arc: time left until it asks for votes. Faded: silent. Crossed: stopped."));
+        "Arc: time until election timeout. Faded: silent. Crossed: stopped."));
   }
 
   /**
@@ -81,7 +82,7 @@ export class ClusterView extends HTMLElement {
     }
     const hidden = names.length - shown.length;
     this.more.hidden = hidden <= 0;
-    setText(this.more, `${hidden} more nodes report; the first ${NODES_SHOWN} are shown.`);
+    setText(this.more, `${hidden} more nodes; only the first ${NODES_SHOWN} are shown.`);
     this.#drawCounters(store);
   }
 
@@ -132,7 +133,7 @@ export class ClusterView extends HTMLElement {
       const [ux, uy] = [(b.x - a.x) / length, (b.y - a.y) / length];
       const way = a.size + flight.share * Math.max(length - a.size - b.size, 0);
       const [x, y] = [a.x + ux * way - uy * 6, a.y + uy * way + ux * 6];
-      const look = flight.lost ? "lost" : /Reply/.test(flight.kind) ? "answer"
+      const look = flight.lost ? "lost" : isReply(flight.kind) ? "answer"
         : /Vote/.test(flight.kind) ? "vote" : flight.hb ? "beat" : "entries";
       const title = svg("title", {}, visible(`${flight.kind} ${flight.from} → ${flight.to}`, 80));
       const shape = flight.lost ? svg("path", { d: "M-4-4 4 4M4-4-4 4" })
@@ -170,7 +171,7 @@ export class ClusterView extends HTMLElement {
   #drawCounters(store) {
     const told = store.shownState?.counters ?? {};
     const parts = Object.entries(told);
-    if (store.unreadable > 0) parts.push(["unreadable to this page", store.unreadable]);
+    if (store.unreadable > 0) parts.push(["unreadable messages", store.unreadable]);
     const bad = parts.some(([name, count]) => name !== "events" && name !== "late" && count);
     const text = parts
       .map(([name, count]) => `${visible(name, 40)} ${grouped(count)}`).join(" · ");
@@ -261,7 +262,7 @@ class RingNode {
 
   /** @param {NodeState} node */
   #story(node) {
-    const told = node.inferred ? " (read from its log text)" : "";
+    const told = node.inferred ? " (inferred from its logs)" : "";
     return `${node.role}, ${node.alive}, term ${node.term}, committed ${node.commit}${told}`;
   }
 }
@@ -277,7 +278,7 @@ class TableRow {
   /** @param {string} name */
   constructor(name) {
     this.swatch = el("span", { class: "swatch" });
-    this.button = el("button", { class: "name", title: "only this node's events" },
+    this.button = el("button", { class: "name", title: "show only this node's events" },
       bdi(name, 24));
     this.cells = COLUMNS.slice(1).map(() => el("td"));
     this.element = el("tr", {},

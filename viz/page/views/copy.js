@@ -13,7 +13,7 @@ export async function copyText(text, button) {
   if (!button || button.dataset["said"]) return;
   const before = button.textContent ?? "";
   button.dataset["said"] = "yes";
-  button.textContent = done ? "Copied" : "Not allowed";
+  button.textContent = done ? "Copied" : "Copy failed";
   setTimeout(() => {
     button.textContent = before;
     delete button.dataset["said"];

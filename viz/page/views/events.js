@@ -47,7 +47,7 @@ export class EventsView extends HTMLElement {
     this.head = el("div", { class: "row head", role: "row" });
     this.lanes = el("div", { class: "lanes", "aria-hidden": "true" });
     this.nothing = el("p", { class: "nothing muted", hidden: true },
-      "No event passes this filter. Press / to change it.");
+      "No events match this filter. Press / to change it.");
     this.spacer = el("div", { class: "spacer" });
     this.layer = el("div", { class: "layer", role: "presentation" },
       this.lanes, this.nothing, this.details.element);
@@ -369,5 +369,5 @@ function pauseText(store) {
   if (!paused) return "";
   const since = `paused at ${clockTime(paused.at)}`;
   if (!state || state.verdict.text === paused.state?.verdict.text) return since;
-  return `${since}; by now: ${visible(state.verdict.text, 300)}`;
+  return `${since}; now: ${visible(state.verdict.text, 300)}`;
 }

@@ -25,11 +25,11 @@ export class ExportView extends HTMLElement {
       return el("p", { class: "choice" }, button, muted(text));
     };
     this.dialog = dialogOf("Export",
-      choice("NDJSON", "one event a line; drop the file on this page to open it",
+      choice("NDJSON", "one event per line; drop the file on this page to open it",
         async () => save("graftd.ndjson", "application/x-ndjson", toLines(await this.#events()))),
-      choice("HTML", "this record and this page in one file",
+      choice("HTML", "the events and the web UI in one file",
         async () => save("graftd.html", "text/html", await this.#page())),
-      choice("ShiViz", "two lines an event, with vector clocks",
+      choice("ShiViz", "two lines per event, with vector clocks",
         async () => save("graftd.shiviz.log", "text/plain", toShiviz(await this.#events()))),
       this.note);
   }
@@ -74,14 +74,14 @@ export class ExportView extends HTMLElement {
 
   async #page() {
     const read = async (/** @type {string} */ path) => (await checked(path)).text();
-    if (byId("record")) throw new Error("copy this file instead");
+    if (byId("record")) throw new Error("this is already an export; copy the file instead");
     const script = await read("whole.js").catch(() => {
-      throw new Error("a page that is read from -assets is not one file");
+      throw new Error("HTML export is unavailable when vizor runs with -assets");
     });
     const style = await read("style.css") + await read("expert.css");
-    const { members, now, reign, incidents, quiet } = story;
+    const { members, now, leaders, incidents, healthy_periods } = story;
     return toPage(await read("index.html"), style, script, await this.#events(), this.link,
-      this.store?.state, { members, now, reign, incidents, quiet });
+      this.store?.state, { members, now, leaders, incidents, healthy_periods });
   }
 }
 

@@ -25,7 +25,7 @@ export class FaultsView extends HTMLElement {
     const line = `graftd chaos isolate -on node:127.0.0.1:11000 -for 10s -vizor ${location.origin}`;
     const copy = el("button", { class: "small" }, "Copy");
     copy.addEventListener("click", () => void copyText(line, copy));
-    this.how.append("To cut a node off that was started with -chaos, for ten seconds: ",
+    this.how.append("To partition a node for ten seconds (it must run with -chaos): ",
       el("code", {}, line), " ", copy);
     const chaos = document.createElement("vizor-chaos");
     chaos.hidden = true;
@@ -44,10 +44,10 @@ export class FaultsView extends HTMLElement {
     const key = JSON.stringify([faults, journal.first, last]);
     if (key === this.key) return;
     this.key = key;
-    setText(this.summary, faults.length === 0 ? "none in force"
-      : `${grouped(faults.length)} in force`);
+    setText(this.summary, faults.length === 0 ? "none active"
+      : `${grouped(faults.length)} active`);
     this.force.replaceChildren(...faults.map(({ kind, nodes = [], text }) =>
-      el("li", { class: "note-warn" }, icon("bolt"), bdi(text || `${kind} of ${nodes}`, 200))));
+      el("li", { class: "note-warn" }, icon("bolt"), bdi(text || `${kind} on ${nodes}`, 200))));
     const items = [];
     for (let n = store.cursorEnd; items.length < EVENTS_SHOWN;) {
       n = journal.nearest(n, -1, FAULT);
@@ -58,6 +58,6 @@ export class FaultsView extends HTMLElement {
           bdi(row.text.startsWith(row.node) ? row.text : `${row.node} ${row.text}`, 200))));
     }
     this.past.replaceChildren(...(items.length > 0 ? items
-      : [el("li", { class: "muted" }, "none in what is loaded")]));
+      : [el("li", { class: "muted" }, "none in the loaded events")]));
   }
 }

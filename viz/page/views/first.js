@@ -29,24 +29,24 @@ export class FirstView extends HTMLElement {
     const story = new Story();
     const journey = document.createElement("vizor-journey");
     const example = /** @type {import("./journey.js").JourneyView} */ (journey);
-    example.heading = "An example: what it looks like when a leader stops";
+    example.heading = "Example: a leader failover";
     story.begin(EXAMPLE, "an example");
     story.onChange = () => example.draw(story, 0);
     example.onChoose = (id, row) => story.choose(id, row);
     this.append(
       el("div", { class: "ways" },
-        way("Read logs that you have",
-          "Of graftd, etcd, Consul, Nomad or Vault. They stay between this page and its vizor.",
+        way("Analyze your logs",
+          "From graftd, etcd, Consul, Nomad or Vault. Files are sent only to this vizor.",
           el("button", { class: "drop", "aria-keyshortcuts": "o" }, el("b", {}, "Drop files here"),
             "or choose them")),
         way("Watch your cluster",
           "Start each node with one more flag. It appears here within a second.",
           copyable(`graftd node -id node0 -vizor ${location.origin} ~/graftd/node0`)),
         way("See how Raft works",
-          "Five short lessons with a small cluster of their own. You stop a leader, and see what " +
-          "follows.", copyable(LESSONS_COMMAND))),
-      el("div", { class: "columns" }, journey, el("aside", { "aria-label": "how to read it" },
-        el("h2", { class: "part" }, "How to read it"), legend())));
+          "Five short lessons on a simulated cluster. Stop the leader and see what " +
+          "happens.", copyable(LESSONS_COMMAND))),
+      el("div", { class: "columns" }, journey, el("aside", { "aria-label": "diagram legend" },
+        el("h2", { class: "part" }, "Legend"), legend())));
     example.draw(story, 0);
   }
 }

@@ -5,13 +5,13 @@ import { copyable, LESSONS_COMMAND } from "./first.js";
 import { legend } from "./trip.js";
 
 const KEYS = `
-[ an older incident
-] a newer one
-← → from row to row
+[ older incident
+] newer incident
+← → previous or next row
 p play the open incident
 l back to now
-y copy a link to what you see
-1 – 0 the expert’s views
+y copy a link to this view
+1 – 0 advanced views
 o open logs
 t theme: auto, light, dark
 ? this help
@@ -23,13 +23,13 @@ export function guide() {
     return [el("dt", {}, ...keys.trim().split(" ").map((key) =>
       (key === "–" ? "to " : el("kbd", {}, key)))), el("dd", {}, text)];
   });
-  return dialogOf("How to read it", legend(), el("h2", { class: "part" }, "Keys"),
+  return dialogOf("Legend", legend(), el("h2", { class: "part" }, "Shortcuts"),
     el("dl", {}, ...rows));
 }
 
 export function lessons() {
   return dialogOf("Learn Raft",
-    el("p", {}, "Five short lessons with a small cluster of their own: you stop a leader, and " +
-      "see what follows. They need no network and no other program. Start them in a terminal:"),
+    el("p", {}, "Five short lessons on a simulated cluster: stop the leader and " +
+      "see what happens. They need no network and no other program. Start them in a terminal:"),
     copyable(LESSONS_COMMAND));
 }

@@ -3,21 +3,21 @@
 import { dialogOf, el, toggleDialog } from "../core/dom.js";
 import { BINDINGS, printed } from "../core/keys.js";
 
-const FILTERS = `node:n2,n3|events of these nodes
+const FILTERS = `node:n2,n3|events from these nodes
 type:vote,role|by type; msg means msg.send, msg.recv, …
-mod:raft  msg:AppendEntries|by module, by kind of message; append* too
-T3  term>=3  idx:15  n<1000|by term, log index, ordinal
+mod:raft  msg:AppendEntries|by module or message kind; append* matches a prefix
+T3  term>=3  idx:15  n<1000|by term, log index or event number
 lvl>=warn|trace, debug, info, warn, error
-key:k1|events that name this key
-word  "two words"|in the sentence, in either case
-hb  late  gap  inferred|heartbeats and figures; what came late; lost events
--hb  -node:n1|a minus turns a term round`;
+key:k1|events for this key
+word  "two words"|in the event text, ignoring case
+hb  late  gap  inferred|heartbeats and stats; late, lost or inferred events
+-hb  -node:n1|a minus excludes matches`;
 
 /** The keys and the filter's words. */
 export class HelpView extends HTMLElement {
   constructor() {
     super();
-    this.dialog = dialogOf("Keys",
+    this.dialog = dialogOf("Shortcuts",
       el("dl", {}, ...BINDINGS.flatMap((binding) => [
         el("dt", {}, ...binding.keys.map((key) => el("kbd", {}, printed(key)))),
         el("dd", {}, binding.text)])),
@@ -26,8 +26,8 @@ export class HelpView extends HTMLElement {
         const [words, text] = line.split("|");
         return [el("dt", {}, el("code", {}, words)), el("dd", {}, text)];
       })),
-      el("p", {}, "Colour and number are the term, shape and word the role. " +
-        "A red row stands for lost or folded events."));
+      el("p", {}, "Color and number show the term; shape and label show the role. " +
+        "A red row marks lost or collapsed events."));
   }
 
   connectedCallback() {

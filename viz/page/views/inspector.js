@@ -28,12 +28,12 @@ export class InspectorView extends HTMLElement {
     this.why = el("ol", { class: "chain" });
     this.effects = el("ul", { class: "chain" });
     this.keys = el("p");
-    this.code = el("pre", { tabindex: 0, "aria-label": "the fields of the event" });
+    this.code = el("pre", { tabindex: 0, "aria-label": "event fields" });
     this.body = el("div", {},
-      el("p", {}, this.sentence), this.meta, this.keys, el("h3", {}, "Why"), this.why,
-      el("h3", {}, "What it led to"), this.effects, el("h3", {}, "All fields"), this.code);
-    this.hint = el("p", { class: "muted" }, "The newest event, while the page follows. ",
-      "Choose any event, arrow or cell to stop there.");
+      el("p", {}, this.sentence), this.meta, this.keys, el("h3", {}, "Causes"), this.why,
+      el("h3", {}, "Effects"), this.effects, el("h3", {}, "All fields"), this.code);
+    this.hint = el("p", { class: "muted" }, "Showing the latest event. ",
+      "Select an event, arrow or cell to pause there.");
   }
 
   connectedCallback() {
@@ -60,9 +60,9 @@ export class InspectorView extends HTMLElement {
     const chain = store.chain.slice(1);
     this.why.replaceChildren(...this.#items(store, chain.slice(0, CHAIN_SHOWN),
       event?.cause && chain.length === 0 ? "its cause is not loaded"
-        : "nothing before it: a timer, a client or the beginning"));
+        : "no earlier event: a timer, a client or startup"));
     const effects = effectsOf(store.journal, n);
-    this.effects.replaceChildren(...this.#items(store, effects.slice(0, CHAIN_SHOWN), "nothing"));
+    this.effects.replaceChildren(...this.#items(store, effects.slice(0, CHAIN_SHOWN), "none"));
     setText(this.code, event ? visibleBlock(jsonOf(event.d ?? {}), FIELDS_MAX) : "loading …");
   }
 

@@ -25,29 +25,29 @@ const clockOf = (us) => clockTime(us / 1000);
  * with is in the headline.
  * @param {Incident} incident
  */
-export function textOf({ from, head, cost, cause, rows }) {
-  const later = [plain(cost), plain(cause), ...rows.slice(1).map((row) =>
+export function textOf({ from, title, impact, cause, steps: rows }) {
+  const later = [plain(impact), plain(cause), ...rows.slice(1).map((row) =>
     `${timeOf(row, rows[0]).padEnd(8)} ${[row.text, row.why].map(plain).join(" ")}`.trimEnd())];
-  return [`${clockOf(from)} ${plain(head)}`, ...later.filter(Boolean)].join(`\n${" ".repeat(9)}`)
+  return [`${clockOf(from)} ${plain(title)}`, ...later.filter(Boolean)].join(`\n${" ".repeat(9)}`)
     .replaceAll("\u00a0", " ");
 }
 
 /** @param {Row} row @param {number} at @param {Row[]} rows */
 function rowOf(row, at, rows) {
-  const { text, why = [], likely, until_next: until = [], unserved } = row;
+  const { text, why = [], likely, until_next: until = [], writes_unavailable } = row;
   const time = el("button", { "data-row": at, title: "go to this moment" },
     el("time", {}, timeOf(row, rows[0])));
   const line = el("li", { class: "stop" }, time, el("div", {}, el("p", {}, ...proved(text)),
     why.length > 0 && el("p", { class: "how" }, ...reasons(why, likely))));
   return until.length === 0 ? [line]
-    : [line, el("li", { class: unserved ? "span none" : "span" }, ...proved(until))];
+    : [line, el("li", { class: writes_unavailable ? "span none" : "span" }, ...proved(until))];
 }
 
 /**
  * Why it happened, where no row says so.
  * @param {Incident} incident
  */
-function causeOf({ cause = [], likely, rows }) {
+function causeOf({ cause = [], likely, steps: rows }) {
   const text = plain(cause);
   if (text === "" || rows.some(({ why }) => plain(why) === text)) return "";
   return el("p", { class: "cost" }, ...reasons(cause, likely));
@@ -64,20 +64,20 @@ class Journey {
     this.names = story.members;
     this.ago = el("span");
     this.picture = svg("svg", { role: "img",
-      "aria-label": "Each node has a lane. Time goes down. The thick line leads." });
-    this.rows = el("ol", {}, ...incident.rows.flatMap(rowOf));
+      "aria-label": "Each node has a lane. Time runs down. The thick line is the leader." });
+    this.rows = el("ol", {}, ...incident.steps.flatMap(rowOf));
     this.trip = el("div", { class: "trip" }, this.picture, this.rows);
-    const events = el("a", {}, icon("text"), "All its events");
+    const events = el("a", {}, icon("text"), "Show events");
     events.href = addressOf("events", incident.id);
     this.trip.classList.toggle("inferred", story.file?.inferred === true);
     const going = incident.to === null && story.live;
     this.play = el("button", { "aria-keyshortcuts": "p" }, icon("play"), el("span", {}, "Play"));
     this.element = el("article", { class: "open-incident", "data-incident": incident.id },
-      el("div", { class: "when" }, going && el("span", { class: "live" }, "Still going on"),
+      el("div", { class: "when" }, going && el("span", { class: "live" }, "Ongoing"),
         el("time", {}, dayTime(incident.from, story.clock)), this.ago),
-      el("h3", {}, ...headline([incident.head])),
-      el("p", { class: "cost" }, ...proved(incident.cost)), causeOf(incident),
-      incident.rows.length > 0 && this.trip,
+      el("h3", {}, ...headline([incident.title])),
+      el("p", { class: "cost" }, ...proved(incident.impact)), causeOf(incident),
+      incident.steps.length > 0 && this.trip,
       el("div", { class: "after" }, this.play, events,
         el("button", { "data-copy": "" }, icon("chain"), el("span", {}, "Copy as text"))));
     new ResizeObserver(() => this.draw()).observe(this.rows);
@@ -114,10 +114,10 @@ class Journey {
  * @param {Story} story
  */
 function olderOf(incident, { members: names, clock }) {
-  const { id, from, head, cost = [] } = incident;
+  const { id, from, title, impact = [] } = incident;
   return el("li", {}, el("button", { class: "older", "data-open": id }, thumbnail(incident, names),
-    el("time", {}, dayTime(from, clock)), el("span", { class: "gist" }, el("b", {}, plain(head)),
-      el("small", {}, plain(cost).split(/(?<=\.) /)[0])), icon("down")));
+    el("time", {}, dayTime(from, clock)), el("span", { class: "gist" }, el("b", {}, plain(title)),
+      el("small", {}, plain(impact).split(/(?<=\.) /)[0])), icon("down")));
 }
 
 export class JourneyView extends HTMLElement {
@@ -151,7 +151,7 @@ export class JourneyView extends HTMLElement {
    * @param {number} now µs
    */
   draw(story, now) {
-    const { incidents, open, quiet, members, live } = story;
+    const { incidents, open, healthy_periods: quiet, members, live } = story;
     const shown = [incidents, open, quiet, members.join(), live];
     if (shown.some((one, at) => one !== this.shown[at])) {
       this.shown = shown;
@@ -165,7 +165,7 @@ export class JourneyView extends HTMLElement {
     const { incidents, open } = story;
     // Before the first incident that is known, quiet has no end.
     const begin = incidents.at(-1)?.from ?? 0;
-    const [newest, ...quiet] = story.quiet.filter((one) => one.to > begin);
+    const [newest, ...quiet] = story.healthy_periods.filter((one) => one.to > begin);
     const lasts = newest && newest.from >= (incidents[0]?.from ?? 0);
     setText(this.stretch, lasts ? plain(newest.text) : "");
     /** @type {(Incident|Quiet)[]} */
@@ -188,7 +188,7 @@ export class JourneyView extends HTMLElement {
         : el("li", { class: "quiet" }, plain(one.text)));
     }
     if (parts.length === 0) {
-      parts.push(el("p", { class: "muted" }, "Nothing, as far back as the record goes."));
+      parts.push(el("p", { class: "muted" }, "No incidents in the recorded events."));
     }
     this.list.replaceChildren(...parts);
     this.journey?.draw();

@@ -13,10 +13,10 @@ const ROWS_SHOWN = 200;
 const HISTORY_SHOWN = 30;
 const LEASES_SHOWN = 50;
 const INDENT_PX = 14;
-const UNTOLD = "The nodes tell of keys when they are started with -trace full. What is there " +
-  "now, graftd client get -prefix '' tells.";
-const PARTLY = "As far as this page saw entries: of a put of several keys the first, of a " +
-  "transaction the first 16, of a long value its beginning.";
+const UNTOLD = "Keys appear when nodes running with -trace full write them. To list all " +
+  "keys, run graftd client get -prefix ''.";
+const PARTLY = "Incomplete: only writes seen by vizor. Shows the first key of a multi-key put, " +
+  "the first 16 of a transaction, and the start of a long value.";
 
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {import("../core/values.js").Branch} Branch */
@@ -73,7 +73,7 @@ export class KeyValueView extends HTMLElement {
     const keys = [...new Set([...values.values()].flatMap((one) => [...one.keys()]))].sort();
     const rows = branchesOf(keys, this.closed);
     setText(this.summary, `${grouped(keys.length)} keys at the cursor` +
-      (rows.length > ROWS_SHOWN ? `, the first ${ROWS_SHOWN} lines are shown` : ""));
+      (rows.length > ROWS_SHOWN ? `, the first ${ROWS_SHOWN} rows are shown` : ""));
     setText(this.note, keys.length === 0 && model.tree.entries.size === 0 ? UNTOLD : PARTLY);
     this.table.replaceChildren(
       el("thead", {}, el("tr", {}, el("th", { scope: "col" }, "key"),
@@ -125,10 +125,10 @@ export class KeyValueView extends HTMLElement {
       el("ul", { class: "stories" }, ...leases.slice(0, LEASES_SHOWN).map((lease) => {
         const seen = notes.lastSign(lease.id, store.cursorEnd) || lease.entry.at;
         return el("li", {}, ...lease.keys.flatMap((write) => [...tieOf(write, holders), ", "]),
-          `lease ${lease.id} of ${lasting(lease.us)}, since `,
+          `lease ${lease.id}, TTL ${lasting(lease.us)}, since `,
           el("button", { class: "small", "data-n": lease.entry.n },
             clockTime(lease.entry.at / 1000)),
-          `; last sign of life ${clockTime(seen / 1000)}`);
+          `; last keep-alive ${clockTime(seen / 1000)}`);
       })));
   }
 
@@ -143,7 +143,7 @@ export class KeyValueView extends HTMLElement {
         return el("li", {}, `revision ${revisionOf(write)}, `,
           el("button", { class: "small", "data-n": write.entry.n }, `entry ${write.entry.i}`),
           ` term ${write.entry.t}: `, bdi(valueText(write), 120),
-          told.length > 0 ? muted(` told to ${told.length} who watch, at `,
+          told.length > 0 ? muted(` watchers notified: ${told.length}, via `,
             bdi([...new Set(told)].join(", "), 60)) : null);
       })));
   }

@@ -20,7 +20,7 @@ import { el, icon, onData, setAttribute, setText } from "../core/dom.js";
 const KNOWN_KEY = "graftd-lessons";
 /** While something is going on: as often a step may be ticked off. */
 const LOOK_EVERY_MS = 300;
-const FREE = [["kill", "Stop"], ["start", "Start"], ["isolate", "Cut off"], ["clear", "Connect"],
+const FREE = [["kill", "Stop"], ["start", "Start"], ["isolate", "Isolate"], ["clear", "Reconnect"],
   ["add", "Add a node"]];
 
 /** Which lessons were understood in this browser. @returns {string[]} */
@@ -77,18 +77,18 @@ export class LessonsView extends HTMLElement {
     if (this.firstChild) return;
     this.append(el("div", { class: "lesson" },
       el("h2", { class: "part" }, "Learn Raft",
-        el("span", {}, "with a small cluster of its own, slow enough to watch")),
+        el("span", {}, "on a simulated cluster, slow enough to watch")),
       this.list,
       el("div", { class: "halves" },
         el("section", {}, this.heading, this.text, this.deed, this.wait, this.steps), this.quiz),
-      el("p", { class: "free" }, "Or do what you like: ", this.node,
+      el("p", { class: "free" }, "Or experiment: ", this.node,
         ...FREE.map(([verb, text]) => el("button", { "data-free": verb }, text)), this.said)));
     onData(this, "data-lesson", (what) =>
       (what === "do" ? void this.#begin() : this.#go(this.at + 1)));
     onData(this, "data-go", (at) => this.#go(Number(at)));
     onData(this, "data-reply", (at) => this.#answer(Number(at)));
     onData(this, "data-free", (verb) =>
-      void this.#order({ do: verb, node: this.node.value }, this.said));
+      void this.#order({ action: verb, node: this.node.value }, this.said));
   }
 
   disconnectedCallback() {
@@ -136,9 +136,9 @@ export class LessonsView extends HTMLElement {
     });
     const all = lesson.steps.every(({ seen }) => seen);
     const runs = course.running === lesson.id;
-    setText(this.deed, all || runs ? "Do it again" : lesson.do);
+    setText(this.deed, all || runs ? "Run again" : lesson.do);
     setAttribute(this.deed, "class", all || runs ? "deed again" : "deed");
-    if (runs) setText(this.wait, course.prepares ? "First all nodes come back." : "");
+    if (runs) setText(this.wait, course.prepares ? "Restoring all nodes first." : "");
     this.quiz.hidden = !all && !this.known.includes(lesson.id);
     const names = course.nodes.join();
     if (this.node.dataset["names"] !== names) {
@@ -157,14 +157,14 @@ export class LessonsView extends HTMLElement {
       const current = at === this.at ? "step" : null;
       return el("li", {}, el("button", { "data-go": at, "aria-current": current },
         done ? icon("check") : `${at + 1}`, ` ${title}`,
-        done && el("span", { class: "unseen" }, " (understood)")));
+        done && el("span", { class: "unseen" }, " (completed)")));
     }));
   }
 
   async #begin() {
     const { lesson } = this;
     if (!lesson) return;
-    await this.#order({ do: "lesson", lesson: lesson.id }, this.wait);
+    await this.#order({ action: "lesson", lesson: lesson.id }, this.wait);
   }
 
   /** @param {number} at */
@@ -176,7 +176,7 @@ export class LessonsView extends HTMLElement {
       setAttribute(button, "aria-pressed", other === at);
       setAttribute(button, "class", other === at ? (reply.right ? "right" : "wrong") : null);
     });
-    setText(this.why, `${reply.right ? "Right." : "Not so."} ${reply.why}`);
+    setText(this.why, `${reply.right ? "Right." : "Not quite."} ${reply.why}`);
     if (!reply.right) return;
     if (!this.known.includes(lesson.id)) this.known.push(lesson.id);
     keep(this.known);
@@ -195,10 +195,10 @@ export class LessonsView extends HTMLElement {
     try {
       const answer = await fetch("api/command", { method: "POST", body: JSON.stringify(wish) });
       const told = await answer.json();
-      setText(said, answer.ok ? String(told.said).trim() : String(told.error.message));
+      setText(said, answer.ok ? String(told.output).trim() : String(told.error.message));
       if (answer.ok) await this.#look();
     } catch {
-      setText(said, "vizor does not answer: is graftd vizor lessons still running?");
+      setText(said, "vizor is not responding: is graftd vizor lessons still running?");
     }
   }
 

@@ -24,11 +24,11 @@ function toolbar() {
   return el("div", { class: "toolbar" },
     el("div", { class: "filter-box" }, filter,
       el("span", { id: "filter-error", class: "error", "aria-live": "polite" })),
-    el("div", { class: "find-box" }, el("input", { id: "find", placeholder: "find in all",
-      "aria-label": "find in the whole record", "aria-keyshortcuts": "F" })),
+    el("div", { class: "find-box" }, el("input", { id: "find", placeholder: "search all",
+      "aria-label": "search all events", "aria-keyshortcuts": "F" })),
     el("button", { id: "heartbeats", "aria-keyshortcuts": "h",
-      title: "h: heartbeats, answers, figures of each second, what is repeated" }, "Heartbeats"),
-    el("div", { class: "switch", role: "group", "aria-label": "the table's layout" },
+      title: "h: heartbeats, replies, periodic stats and repeated events" }, "Heartbeats"),
+    el("div", { class: "switch", role: "group", "aria-label": "table layout" },
       el("button", { id: "by-node", title: "v" }, "By node"),
       el("button", { id: "flat", title: "v" }, "Flat")));
 }
@@ -73,7 +73,7 @@ function bar() {
 /** From top to bottom. Each view fills its own element. */
 export function levelOf() {
   return el("div", { class: "expert" }, bar(), ...views("verdict"),
-    el("ul", { id: "violations", hidden: true, "aria-label": "broken rules" }),
+    el("ul", { id: "violations", hidden: true, "aria-label": "invariant violations" }),
     el("div", { class: "views" },
       el("div", { class: "panels" },
         el("div", { class: "side" }, ...views("cluster", "checks", "inspector")),

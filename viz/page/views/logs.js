@@ -34,7 +34,7 @@ export class GridView extends HTMLElement {
     this.first = 1;
     /** @type {number|null} */
     this.chosen = null;
-    this.table = el("table", { class: "log", "aria-label": "the logs of the nodes" });
+    this.table = el("table", { class: "log", "aria-label": "Raft log of each node" });
     this.where = muted();
     /** @type {() => void} */
     this.onMove = () => {};
@@ -50,14 +50,14 @@ export class GridView extends HTMLElement {
     this.append(
       panelHead("Replicated log", this.where, el("span", { class: "tail" },
         smallButton("‹", "earlier indexes", () => go(Math.max(this.first - page(), 1))),
-        smallButton("auto", "auto: the indexes that matter now", () => go(null)),
+        smallButton("auto", "auto: follow the active indexes", () => go(null)),
         smallButton("›", "later indexes", () => go(this.first + page())))),
       scrollBox("log-box", "logs", this.table),
       el("p", { class: "note key" },
-        el("span", {}, "number and colour: term"),
+        el("span", {}, "number and color: term"),
         el("span", {}, el("i", { class: "k-solid" }), "committed"),
-        el("span", {}, el("i", { class: "k-dashed" }), "not yet"),
-        el("span", {}, el("i", { class: "k-other" }), "unlike the leader’s"),
+        el("span", {}, el("i", { class: "k-dashed" }), "uncommitted"),
+        el("span", {}, el("i", { class: "k-other" }), "conflicts with leader"),
         el("span", {}, el("i", { class: "k-match" }), "match"),
         el("span", {}, el("i", { class: "k-next" }), "next")));
   }
@@ -88,7 +88,7 @@ export class GridView extends HTMLElement {
       const told = state?.nodes[name];
       if (!row || !node || !told) return;
       const leads = told.role === "leader" && told.alive === "up";
-      setText(row.role, name !== state?.leader && leads ? "believes it leads" : roleWord(told));
+      setText(row.role, name !== state?.leader && leads ? "stale leader" : roleWord(told));
       setAttribute(row.element, "class", `is-${told.alive}${leads ? " leads" : ""}`);
       const entries = model.tree.range(node.tip, span.first, span.last);
       const terms = model.tree.terms.of(node, span.first, span.last);
@@ -183,10 +183,10 @@ function drawCell(cell, i, node, term, entry, reference, peer) {
  * @param {boolean} committed
  */
 function describe(i, term, entry, committed) {
-  const state = committed ? "committed" : "not committed";
+  const state = committed ? "committed" : "uncommitted";
   const known = term > 0 ? ` of term ${term}` : "";
   // With trace core the nodes do not tell it.
-  if (!entry) return `entry ${i}${known}, ${state}; its content was not told to this page`;
+  if (!entry) return `entry ${i}${known}, ${state}; its content was not reported`;
   return `${titleOf(entry)}; ${state}`;
 }
 
@@ -228,7 +228,7 @@ export class ForksView extends HTMLElement {
     const first = Math.max(Math.min(last - columns + 1, Math.max(earliest - 1, 1)), 1);
     const length = Math.min(columns, last - first + 1);
     const indexes = Array.from({ length }, (_, at) => first + at);
-    setText(this.where, last === 0 ? "no entry was seen yet"
+    setText(this.where, last === 0 ? "no entries seen yet"
       : `${grouped(forks.trunk.length)} committed entries, ${forks.branches.length} branches`);
     const shown = forks.branches.filter((branch) => branch.entries.some((one) =>
       one.i >= first && one.i <= first + columns));
@@ -236,10 +236,10 @@ export class ForksView extends HTMLElement {
       el("thead", {}, el("tr", {}, el("td", { class: "corner" }),
         ...indexes.map((i) => el("th", { scope: "col" }, i)))),
       el("tbody", {}, line("committed", forks.trunk, indexes, true),
-        ...shown.map((branch) => line(branch.lost ? "lost" : "not yet committed", branch.entries,
+        ...shown.map((branch) => line(branch.lost ? "lost" : "uncommitted", branch.entries,
           indexes, false)), flagLine(forks.flags, shown, indexes)));
     const stories = forks.branches.slice().reverse().map((branch) => story(branch, forks.trunk));
-    const none = el("li", { class: "muted" }, "All logs agree: no entry that was seen was lost.");
+    const none = el("li", { class: "muted" }, "All logs agree: no observed entry was lost.");
     this.stories.replaceChildren(...(stories.length > 0 ? stories : [none]));
   }
 }
@@ -272,7 +272,7 @@ function flagLine(flags, branches, indexes) {
     const i = branch.entries.at(-1)?.i ?? 0;
     if (branch.nodes.length > 0) all.set(i, [...(all.get(i) ?? []), ...branch.nodes]);
   }
-  return el("tr", { class: "flags" }, el("th", { scope: "row" }, "logs end"),
+  return el("tr", { class: "flags" }, el("th", { scope: "row" }, "log ends"),
     ...indexes.map((i) => el("td", {}, ...(all.get(i) ?? []).map((name) =>
       el("span", {}, bdi(name, 6))))));
 }
@@ -291,9 +291,9 @@ function story(branch, trunk) {
     el("button", { class: "small", "data-n": n }, text);
   return el("li", {}, el("b", {}, `${range} of term ${first.t} `,
     branch.lost ? "lost" : "are not committed yet"),
-  ` — parted after ${branch.after}`, keys.length > 0 ? ": " : "",
+  ` — diverged after ${branch.after}`, keys.length > 0 ? ": " : "",
   ...keys.flatMap((key, at) => [at > 0 ? ", " : "", bdi(key, 24)]), " ",
-  button("appended", first.n), " ", winner ? button(`instead: term ${winner.t}`, winner.n) : null,
+  button("appended", first.n), " ", winner ? button(`replaced: term ${winner.t}`, winner.n) : null,
   branch.nodes.length > 0 ? " still in the log of " : "",
   ...branch.nodes.flatMap((name, at) => [at > 0 ? ", " : "", bdi(name, 24)]));
 }

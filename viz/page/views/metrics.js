@@ -22,8 +22,8 @@ const EVENTS_MAX = 20_000;
  * @returns {Line[]}
  */
 function within(what) {
-  return [["half within", "info", (bin) => quantile(bin[what], 0.5) / 1000],
-    ["99 of 100", "warn", (bin) => quantile(bin[what], 0.99) / 1000]];
+  return [["p50", "info", (bin) => quantile(bin[what], 0.5) / 1000],
+    ["p99", "warn", (bin) => quantile(bin[what], 0.99) / 1000]];
 }
 
 /** @param {Figures} figures */
@@ -32,13 +32,13 @@ function chartsOf(figures) {
   const lags = commitLags(figures.bins);
   /** @type {Chart[]} */
   const charts = [
-    { title: "Events", unit: "a second", lines: [["all", "info", (bin) => bin.events / second]] },
-    { title: "Answers to clients", unit: "a second", lines: [
+    { title: "Events", unit: "per second", lines: [["all", "info", (bin) => bin.events / second]] },
+    { title: "Client responses", unit: "per second", lines: [
       ["ok", "ok", (bin) => bin.ok / second], ["other", "bad", (bin) => bin.other / second]] },
-    { title: "Time to answer", unit: "ms", lines: within("answer") },
-    { title: "Time to write to disk", unit: "ms", lines: within("disk") },
-    { title: "Message under way", unit: "ms", lines: within("travel") },
-    { title: "Slowest commit behind the fastest", unit: "entries", lines: [
+    { title: "Request latency", unit: "ms", lines: within("answer") },
+    { title: "Disk write latency", unit: "ms", lines: within("disk") },
+    { title: "Network latency", unit: "ms", lines: within("travel") },
+    { title: "Replication lag", unit: "entries", lines: [
       ["entries", "info", (_, at) => lags[at] ?? NaN]] },
   ];
   return charts;
@@ -86,7 +86,7 @@ export class MetricsView extends HTMLElement {
     const { total } = figures;
     setText(this.summary, `last ${grouped(end - first)} events, ` +
       `${((figures.to - figures.from) / 1e6).toFixed(1)} s: ${total.elections} elections, ` +
-      `${grouped(total.ok)} answers ok, ${grouped(total.other)} other, ` +
+      `${grouped(total.ok)} responses ok, ${grouped(total.other)} other, ` +
       `${grouped(total.lost)} messages lost`);
     const charts = chartsOf(figures);
     while (this.places.length < charts.length) this.#place();
@@ -136,7 +136,7 @@ export class MetricsView extends HTMLElement {
     const words = chart.lines.map(([name], line) => {
       const told = (series[line] ?? []).filter(Number.isFinite);
       return told.length === 0 ? `${name}: none`
-        : `${name}: up to ${Number(Math.max(...told).toPrecision(3))}`;
+        : `${name}: max ${Number(Math.max(...told).toPrecision(3))}`;
     }).join(" · ");
     setText(place.note, words);
     place.picture.describe(`${chart.title}, ${chart.unit}: ${words}`);

@@ -7,8 +7,8 @@ import { nodeNames } from "../core/roles.js";
 /** @typedef {import("../core/types.js").ClusterState} ClusterState */
 
 /** @type {Record<string, string>} */
-const ROLES = { leader: "leads", follower: "follows", learner: "learns", candidate: "asks",
-  "pre-candidate": "asks" };
+const ROLES = { leader: "leader", follower: "follower", learner: "learner", candidate: "candidate",
+  "pre-candidate": "candidate" };
 const CUTS = ["isolate", "partition"];
 
 /** @param {ClusterState} state */
@@ -18,7 +18,7 @@ function membersOf(state) {
   return nodeNames(state).map((name) => {
     const { role = "", term = 0, alive } = state.nodes[name] ?? {};
     const is = alive === "up" ? ROLES[role] ?? "unknown" : "down";
-    return { is, term, cut: cut.includes(name) };
+    return { role: is, term, partitioned: cut.includes(name) };
   });
 }
 
@@ -32,6 +32,6 @@ export function momentOf(store) {
   if (!state || members.length === 0) return null;
   const [lead = "", ...rest] = state.verdict.text.split(" · ");
   return { at: store.selected >= 0 || store.paused ? store.cursorAt : 0, level: state.verdict.level,
-    head: [[`${lead}.`]], facts: [rest.join(" · ")], likely: false, members,
+    title: [[`${lead}.`]], facts: [rest.join(" · ")], likely: false, members,
     states: membersOf(state), votes: [], member: "" };
 }

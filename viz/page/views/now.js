@@ -16,16 +16,16 @@ const LONG = 64;
 /** @type {Record<string, string>} */
 const SIGNS = { ok: "check", warn: "warn", bad: "cross" };
 /** @type {Record<string, string>} */
-const WORDS = { leads: "leads", follows: "follows", learns: "learns", asks: "asks for votes",
-  down: "down", unknown: "not known" };
+const WORDS = { leader: "leader", follower: "follower", learner: "learner", candidate: "candidate",
+  down: "down", unknown: "unknown" };
 
 /** @typedef {import("../core/story.js").Moment} Moment */
 /** @typedef {import("../core/story.js").MemberState} MemberState */
 /** @typedef {{name: string, short: string, state: MemberState, word: string, more: number}} Seat */
 
 /** @param {MemberState} state */
-function wordOf({ is, cut, still }) {
-  return cut ? "cut off" : still ? "stands still" : WORDS[is] ?? "";
+function wordOf({ role, partitioned, paused }) {
+  return partitioned ? "partitioned" : paused ? "paused" : WORDS[role] ?? "";
 }
 
 /**
@@ -35,8 +35,8 @@ function wordOf({ is, cut, still }) {
  */
 function together(seats) {
   const [word = "", ...others] = new Set(seats.map((seat) => seat.word));
-  return { name: "", short: `${seats.length} others`, state: { is: "unknown" },
-    word: others.length > 0 ? "not well" : word, more: seats.length };
+  return { name: "", short: `${seats.length} others`, state: { role: "unknown" },
+    word: others.length > 0 ? "unhealthy" : word, more: seats.length };
 }
 
 /**
@@ -46,8 +46,9 @@ function together(seats) {
  * @returns {Seat[]}
  */
 function seatsOf({ members, states }, leader) {
-  const all = members.map((name, at) => ({ name, state: states[at] ?? { is: "absent" }, more: 0 }))
-    .filter(({ state }) => state.is !== "absent");
+  const all = members
+    .map((name, at) => ({ name, state: states[at] ?? { role: "absent" }, more: 0 }))
+    .filter(({ state }) => state.role !== "absent");
   const letters = LETTERS[all.length > FEW ? 1 : 0] ?? 0;
   const names = all.map(({ name }) => name);
   const short = names.every((name) => name.length <= letters) ? names : shortened(names);
@@ -56,7 +57,7 @@ function seatsOf({ members, states }, leader) {
   if (seats.length <= SEATS_MAX) return seats;
   const [leads, others] = parted(seats, ({ name }) => name === leader);
   const [plainly, unwell] = parted(others, ({ state }) =>
-    ["follows", "learns"].includes(state.is) && !state.cut && !state.still);
+    ["follower", "learner"].includes(state.role) && !state.partitioned && !state.paused);
   const [one] = plainly;
   const more = plainly.length;
   const follow = one ? [{ ...one, name: "", short: `${more} follow`, word: "", more }] : [];
@@ -82,7 +83,7 @@ function parted(all, isSo) {
  * @param {Moment} moment
  */
 export function leaderOf({ members, states }) {
-  const leads = states.map(({ is, term = 0 }) => (is === "leads" ? term : -1));
+  const leads = states.map(({ role, term = 0 }) => (role === "leader" ? term : -1));
   const top = Math.max(...leads);
   return top < 0 ? "" : members[leads.indexOf(top)] ?? "";
 }
@@ -103,17 +104,17 @@ class SeatView {
    * @param {string} leader
    */
   draw({ name, short, state, word, more }, leader) {
-    const { is, term = 0, cut, still } = state;
-    const isStale = is === "leads" && name !== leader;
-    const off = is === "down" || is === "unknown";
-    const look = ["seat", `t${termColour(term)}`, is === "leads" && !isStale && "is-leader",
-      is === "asks" && "asks", off && "off", cut && "is-cut", still && "still"];
+    const { role, term = 0, partitioned, paused } = state;
+    const isStale = role === "leader" && name !== leader;
+    const off = role === "down" || role === "unknown";
+    const look = ["seat", `t${termColour(term)}`, role === "leader" && !isStale && "is-leader",
+      role === "candidate" && "asks", off && "off", partitioned && "is-cut", paused && "still"];
     setAttribute(this.element, "class", look.filter(Boolean).join(" "));
     setAttribute(this.element, "title", name && name !== short ? visible(name) : null);
     setAttribute(this.element, "data-member", visible(name));
     this.stale.classList.toggle("shown", isStale);
-    const known = is !== "unknown" && term > 0;
-    if (is === "down") this.number.replaceChildren(icon("cross"));
+    const known = role !== "unknown" && term > 0;
+    if (role === "down") this.number.replaceChildren(icon("cross"));
     else setText(this.number, more > 0 ? `+${more}` : known ? String(term) : "?");
     setText(this.name, short);
     setText(this.word, word);
@@ -155,7 +156,7 @@ export class NowView extends HTMLElement {
     if (key === this.key) return;
     this.key = key;
     const leader = moment ? leaderOf(moment) : "";
-    const texts = moment?.head ?? [[waiting]];
+    const texts = moment?.title ?? [[waiting]];
     setAttribute(this.head, "data-leader", leader ? visible(leader) : null);
     setAttribute(this.head, "class", texts.map(plain).join(" ").length > LONG ? "long" : null);
     const level = moment?.level ?? "";

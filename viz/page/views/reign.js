@@ -36,7 +36,7 @@ export class ReignView extends HTMLElement {
   }
 
   /** @param {Story} story */
-  draw({ reign, clock, moment, live }) {
+  draw({ leaders: reign, clock, moment, live }) {
     const shown = reign.slice(-REIGNS_MAX);
     const begin = shown[0]?.from ?? 0;
     // It goes on by itself, but is not drawn anew for less than a line's width.
@@ -77,9 +77,9 @@ export class ReignView extends HTMLElement {
       return part;
     });
     setAttribute(this.bar, "aria-label", reign.map(({ leader, term }) =>
-      (leader === null ? "nobody" : `${visible(leader)}, term ${term}`)).join("; then "));
+      (leader === null ? "no leader" : `${visible(leader)}, term ${term}`)).join("; then "));
     this.bar.replaceChildren(...parts, this.at);
-    setText(this.since, `Who led since ${dayTime(this.from, live ? end : Date.now() * 1000)}`);
+    setText(this.since, `Leaders since ${dayTime(this.from, live ? end : Date.now() * 1000)}`);
     setText(this.until, live ? "now" : dayTime(end, this.from));
     this.#fit();
   }

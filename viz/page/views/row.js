@@ -119,5 +119,5 @@ function foldText(fold) {
     .sort((a, b) => b[1] - a[1]).slice(0, 5)
     .map(([type, count]) => `${visible(type, 30)} ${grouped(count)}`);
   const what = counts.length > 0 ? ` (${counts.join(", ")})` : "";
-  return `${grouped(fold.to - fold.from)} events are folded here${what}. Enter loads them.`;
+  return `${grouped(fold.to - fold.from)} events collapsed${what}. Press Enter to load.`;
 }

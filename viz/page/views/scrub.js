@@ -24,12 +24,12 @@ export class ScrubView extends HTMLElement {
     super();
     this.picture = new Picture("events over time");
     this.slider = el("div", { class: "slider", role: "slider", tabindex: 0,
-      "aria-label": "the cursor", "aria-valuemin": 0, "aria-valuemax": 0, "aria-valuenow": 0 },
+      "aria-label": "timeline cursor", "aria-valuemin": 0, "aria-valuemax": 0, "aria-valuenow": 0 },
     this.picture.box);
     this.text = el("span", { class: "scrub-text", id: "scrub-text" });
     this.playIcon = icon("play");
     this.play = keyButton("p", this.playIcon);
-    this.speed = el("select", { "aria-label": "speed of playing", id: "speed" },
+    this.speed = el("select", { "aria-label": "playback speed", id: "speed" },
       ...SPEEDS.map(([name, factor]) => el("option", { value: factor }, name)));
     /** @type {number[]} */
     this.bins = [];

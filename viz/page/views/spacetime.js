@@ -169,7 +169,7 @@ export class SpaceTimeView extends HTMLElement {
     }
     this.#paint(context, store, scene, names);
     setText(this.axisButton, this.steps ? "equal steps" : "by time");
-    const folded = scene.folded > 0 ? ` · ${grouped(scene.folded)} heartbeats folded` : "";
+    const folded = scene.folded > 0 ? ` · ${grouped(scene.folded)} heartbeats hidden` : "";
     const text = `${spanText(this.span)} · ${grouped(scene.arrows.length)} messages${folded}`;
     setText(this.legend, text);
     this.picture.describe(`space–time diagram of ${names.length} nodes: ${text}`);

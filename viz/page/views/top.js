@@ -25,7 +25,7 @@ function momentText(us) {
 /** @param {Story} story */
 function bannerText({ phase, notice }) {
   if (phase.name === "refused") return phase.why;
-  if (phase.name === "lost") return `Not connected since ${clockTime(phase.since)}. Trying again.`;
+  if (phase.name === "lost") return `Not connected since ${clockTime(phase.since)}. Retrying.`;
   return notice;
 }
 
@@ -35,7 +35,7 @@ export class Top {
     this.text = el("span");
     this.time = el("time");
     this.back = el("button", { "aria-keyshortcuts": "l" });
-    const words = el("span", { class: "words" }, "You see ");
+    const words = el("span", { class: "words" }, "Viewing ");
     this.past = el("span", { role: "status" }, words, this.time);
     // Leads to the page without what was chosen on it: it is loaded anew.
     this.close = el("a", { class: "close", hidden: true, title: "back to the cluster" }, "Close");
@@ -47,7 +47,7 @@ export class Top {
   /** @param {Story} story */
   draw(story) {
     const { phase, moment, live } = story;
-    const source = story.source || (story.recorded ? "a recorded run" : "");
+    const source = story.source || (story.recorded ? "a recording" : "");
     const at = moment?.at ?? 0;
     const place = byId("source");
     setText(this.text, source === "" ? WORDS[phase.name] : visible(source, 80));

@@ -29,7 +29,7 @@ const TURNED = Math.SQRT1_2;
  */
 
 /** @param {MemberState|undefined} state */
-const isLeading = (state) => state?.is === "leads";
+const isLeading = (state) => state?.role === "leader";
 
 /** @param {string} [letter] */
 function kindOf(letter = "") {
@@ -66,13 +66,14 @@ export function shortened(names) {
 
 /**
  * Who belonged to the cluster then: the others joined later, or were removed before.
- * @param {Pick<Incident, "before"|"rows">} incident
+ * @param {Pick<Incident, "before"|"steps">} incident
  * @param {string[]} members
  */
-function presentIn({ before, rows }, members) {
-  const known = [before, ...rows.map((row) => row.states)];
-  return members.map((_, at) => at).filter((at) => rows.some((row) => row.member === members[at]) ||
-    known.some((states) => states[at]?.is !== "absent"));
+function presentIn({ before, steps }, members) {
+  const known = [before, ...steps.map((row) => row.states)];
+  return members.map((_, at) => at).filter((at) =>
+    steps.some((row) => row.member === members[at]) ||
+    known.some((states) => states[at]?.role !== "absent"));
 }
 
 /**
@@ -81,13 +82,13 @@ function presentIn({ before, rows }, members) {
  * @param {string[]} members
  */
 function laned(incident, members) {
-  const { before, rows } = incident;
+  const { before, steps } = incident;
   const all = presentIn(incident, members);
   if (all.length <= LANES_MAX) return all;
-  const known = [before, ...rows.map((row) => row.states)];
-  const seen = all.filter((at) => rows.some((row) => row.member === members[at]) ||
-    known.some((states) => !["follows", "learns"].includes(states[at]?.is ?? "") ||
-      states[at]?.cut || states[at]?.still));
+  const known = [before, ...steps.map((row) => row.states)];
+  const seen = all.filter((at) => steps.some((row) => row.member === members[at]) ||
+    known.some((states) => !["follower", "learner"].includes(states[at]?.role ?? "") ||
+      states[at]?.partitioned || states[at]?.paused));
   return [...seen.slice(0, LANES_MAX - 1), -1];
 }
 
@@ -132,23 +133,23 @@ function upright(x1, y1, y2, stroke, width, dash = null) {
  * @param {number} to
  * @param {MemberState} [state]
  */
-function lane(x, from, to, state = { is: "absent" }) {
-  const { is, term = 0, cut, still } = state;
+function lane(x, from, to, state = { role: "absent" }) {
+  const { role, term = 0, partitioned, paused } = state;
   const group = svg("g", { class: `t${termColour(term)}` });
-  if (to <= from || is === "absent") return group;
-  if (cut) {
+  if (to <= from || role === "absent") return group;
+  if (partitioned) {
     group.append(...[-10, 10].map((side) =>
       upright(x + side, from, to, "var(--bad)", 1.5, "1.5 4")));
   }
-  if (is === "down" || is === "unknown") {
-    group.append(upright(x, from + 6, to, "var(--edge)", 2, is === "down" ? DOTTED : "6 6"));
+  if (role === "down" || role === "unknown") {
+    group.append(upright(x, from + 6, to, "var(--edge)", 2, role === "down" ? DOTTED : "6 6"));
     return group;
   }
-  const wide = isLeading(state) ? 10 : still ? 10 : 4;
+  const wide = isLeading(state) ? 10 : paused ? 10 : 4;
   group.append(upright(x, from, to, isLeading(state) ? "var(--text)" : "var(--edge)", wide + 2),
     upright(x, from, to, "var(--card)", wide),
     upright(x, from, to, "var(--fill, var(--edge))", wide,
-      is === "asks" ? "6 4" : still ? "4 4" : null));
+      role === "candidate" ? "6 4" : paused ? "4 4" : null));
   return group;
 }
 
@@ -176,11 +177,11 @@ function sign(name, size, stroke, fill = "none") {
 }
 
 /** @param {Row} row */
-function stationOf({ mark, likely }) {
+function stationOf({ icon: mark, likely }) {
   const [card, text, bad] = ["var(--card)", "var(--text)", "var(--bad)"];
   const guess = likely ? "4 2.5" : null;
   switch (mark) {
-    case "crown":
+    case "elected":
       return [round(13, "var(--fill, var(--card))", text, guess),
         sign("crown", 15, "var(--ink)", "var(--ink)")];
     case "stop": return [round(11, card, bad, guess), sign("cross", 11, bad)];
@@ -229,27 +230,27 @@ function votes(from, answers, y) {
  * @param {number[]} ys where the rows are
  * @param {number} end px
  */
-export function drawTrip(picture, lanes, { before, rows }, names, ys, end) {
+export function drawTrip(picture, lanes, { before, steps }, names, ys, end) {
   const { members, labels, gap, first, width, top, turned } = lanes;
   const places = members.map((_, at) => first + at * gap);
   const placeOf = (/** @type {string} */ name) => {
     const at = members.indexOf(names.indexOf(name));
     return places[at < 0 ? members.length - 1 : at] ?? 0;
   };
-  const others = presentIn({ before, rows }, names).find((at) => !members.includes(at)) ?? -1;
+  const others = presentIn({ before, steps }, names).find((at) => !members.includes(at)) ?? -1;
   const y = (/** @type {number} */ row) => ys[row] ?? end;
-  const grounds = rows.flatMap(({ unserved }, at) => unserved ? [svg("rect",
+  const grounds = steps.flatMap(({ writes_unavailable }, at) => writes_unavailable ? [svg("rect",
     { x: 0, y: y(at), width: gap * members.length + 12, height: Math.max(y(at + 1) - y(at), 0),
       fill: "var(--panel)" })] : []);
   const texts = places.map((x, at) => svg("text", turned
     ? { transform: `translate(${x - 2} ${top - 7}) rotate(-45)` }
     : { x, y: top - 8, "text-anchor": "middle" }, labels[at]));
-  const states = [before, ...rows.map((row) => row.states)];
+  const states = [before, ...steps.map((row) => row.states)];
   const lines = places.flatMap((x, at) => states.map((state, row) =>
     lane(x, row > 0 ? y(row - 1) : top, y(row), state[members[at] ?? -1] ?? state[others])));
-  const asked = rows.flatMap((row, at) => votes(placeOf(row.member),
+  const asked = steps.flatMap((row, at) => votes(placeOf(row.member),
     (row.votes ?? []).map(([name, yes]) => [placeOf(name), yes]), y(at)));
-  const stations = rows.map((row, at) => {
+  const stations = steps.map((row, at) => {
     const state = row.states[names.indexOf(row.member)];
     return state && svg("g", { transform: `translate(${placeOf(row.member)} ${y(at)})`,
       class: `t${termColour(state.term ?? 0)}` }, ...stationOf(row));
@@ -268,13 +269,13 @@ export function drawTrip(picture, lanes, { before, rows }, names, ys, end) {
  */
 export function thumbnail(incident, names) {
   const members = laned(incident, names);
-  const states = [incident.before, ...incident.rows.map((row) => row.states)];
+  const states = [incident.before, ...incident.steps.map((row) => row.states)];
   const [gap, high] = [members.length > 3 ? 24 / (members.length - 1) : 10, 34 / states.length];
   const lines = members.flatMap((member, at) => states.map((state, row) => {
-    const { is, term = 0 } = state[member] ?? { is: "follows" };
-    if (is === "down" || is === "absent") return "";
+    const { role, term = 0 } = state[member] ?? { role: "follower" };
+    if (role === "down" || role === "absent") return "";
     const line = upright(3 + at * gap, 1 + row * high, 1 + (row + 1) * high,
-      "var(--fill, var(--edge))", (is === "leads" ? 6 : 2.4) * (members.length > 5 ? 0.5 : 1));
+      "var(--fill, var(--edge))", (role === "leader" ? 6 : 2.4) * (members.length > 5 ? 0.5 : 1));
     return svg("g", { class: `t${termColour(term)}` }, line);
   }));
   return svg("svg", { class: "mini", viewBox: "0 0 30 36", "aria-hidden": "true" }, ...lines);
@@ -282,17 +283,17 @@ export function thumbnail(incident, names) {
 
 /** What each look of a lane means: where it is explained. */
 const LEGEND = /** @type {const} */ ([
-  ["follows", 2, "", "A line is a node", "Time goes down."],
-  ["leads", 3, "", "Thick: it leads", "One leads, the others follow."],
-  ["leads", 4, "", "The colour is the term", "Each election begins a new one."],
-  ["follows", 3, "ask", "Dashed: it asks for votes", "A majority makes a leader."],
-  ["down", 0, "", "Dotted: it is down", "The others go on."],
+  ["follower", 2, "", "A line is a node", "Time runs downward."],
+  ["leader", 3, "", "Thick: the leader", "The others are followers."],
+  ["leader", 4, "", "The color is the term", "Each election starts a new term."],
+  ["follower", 3, "ask", "Dashed: a candidate", "It needs a quorum of votes."],
+  ["down", 0, "", "Dotted: node is down", "The others continue."],
 ]);
 
 export function legend() {
-  return el("ul", { class: "reading" }, ...LEGEND.map(([is, term, mark, title, text]) =>
-    el("li", {}, svg("svg", { "aria-hidden": "true" }, lane(16, 0, 52, { is, term }),
+  return el("ul", { class: "reading" }, ...LEGEND.map(([role, term, mark, title, text]) =>
+    el("li", {}, svg("svg", { "aria-hidden": "true" }, lane(16, 0, 52, { role, term }),
       mark && svg("g", { transform: "translate(16 26)" },
-        ...stationOf({ mark, at: 0, member: "", text: [], states: [] }))),
+        ...stationOf({ icon: mark, at: 0, member: "", text: [], states: [] }))),
     el("span", {}, el("b", {}, title), el("small", {}, text)))));
 }

@@ -145,7 +145,7 @@ export class VerdictView extends HTMLElement {
 /** @param {Store} store */
 function waitingText(store) {
   if (store.phase.name === "live") return "No node has reported yet";
-  return store.phase.name === "refused" ? "This page cannot read this vizor" : "Waiting for vizor";
+  return store.phase.name === "refused" ? "Incompatible vizor version" : "Waiting for vizor";
 }
 
 let violationsKey = "";
@@ -158,7 +158,7 @@ function drawViolations(state) {
   violationsKey = key;
   const list = byId("violations");
   const lines = violations.slice(0, VIOLATIONS_SHOWN).map((violation) =>
-    el("li", {}, icon("cross"), el("b", {}, "rule broken: ", bdi(violation.rule, 80)), " ",
+    el("li", {}, icon("cross"), el("b", {}, "invariant violated: ", bdi(violation.rule, 80)), " ",
       bdi(violation.text, 400)));
   const more = violations.length - lines.length;
   if (more > 0) lines.push(el("li", {}, `and ${grouped(more)} more`));
@@ -195,7 +195,7 @@ export class ChecksView extends HTMLElement {
     setText(this.summary, checks.length === 0 ? "" : summaryOfChecks(checks));
     setAttribute(this, "class", checks.length === 0 ? "without" : null);
     this.list.replaceChildren(...(checks.length === 0
-      ? [el("li", { class: "muted" }, "No event here shows whether a rule of Raft holds.")]
+      ? [el("li", { class: "muted" }, "No events to check Raft’s invariants against.")]
       : checks.map(drawCheck)));
   }
 }
@@ -203,15 +203,15 @@ export class ChecksView extends HTMLElement {
 /** @param {Check} check */
 function drawCheck(check) {
   const word = wordOf(check);
-  const witnesses = (check.witnesses ?? []).slice(0, WITNESSES_MAX);
+  const witnesses = (check.evidence ?? []).slice(0, WITNESSES_MAX);
   const upto = check.upto ? `, up to event ${grouped(check.upto)}` : "";
   return el("li", { class: `check is-${word}` }, icon(CHECK_ICONS[word] ?? "question"),
     el("div", {}, el("b", {}, bdi(check.title || check.name, 80)), " ",
       el("span", { class: word === "holds" ? "unseen" : "word-mark" }, word),
-      el("span", { class: "more muted" }, ` ${word} · looked at ` +
+      el("span", { class: "more muted" }, ` ${word} · checked ` +
         `${grouped(check.count)} times${upto}`),
       check.missing ? el("p", { class: "missing" }, "missing: ", bdi(check.missing, 300)) : null,
-      witnesses.length === 0 ? null : el("p", { class: "witnesses" }, "witnesses: ",
+      witnesses.length === 0 ? null : el("p", { class: "witnesses" }, "evidence: ",
         ...witnesses.map((id) =>
           el("button", { class: "small", "data-id": String(id) }, bdi(id, 60))))),
     el("span", { class: "count muted" }, grouped(check.count)));
@@ -223,10 +223,10 @@ function drawCheck(check) {
  */
 function reportOf(checks, store) {
   const lines = checks.map((check) => [`${wordOf(check)}: ${check.title || check.name}`,
-    `looked at ${check.count} times`, check.missing ? `missing: ${check.missing}` : "",
-    check.witnesses?.length ? `witnesses: ${check.witnesses.join(", ")}` : ""]
+    `checked ${check.count} times`, check.missing ? `missing: ${check.missing}` : "",
+    check.evidence?.length ? `evidence: ${check.evidence.join(", ")}` : ""]
     .filter(Boolean).join("; "));
-  return [`graftd vizor, record ${store.run}`, store.state?.verdict.text ?? "", ...lines,
+  return [`graftd vizor, recording ${store.run}`, store.state?.verdict.text ?? "", ...lines,
     location.href].join("\n");
 }
 

@@ -38,7 +38,7 @@ function linked(part) {
     if (term > 0) return el("span", { class: look }, whole(t));
     return strong ? el("b", {}, whole(t)) : whole(t);
   }
-  const title = term > 0 ? "Each election begins a new term." : null;
+  const title = term > 0 ? "Each election starts a new term." : null;
   const link = el("a", { class: look, title }, whole(t));
   link.href = addressOf("events", id);
   return strong ? el("b", {}, link) : link;

@@ -102,7 +102,7 @@ test("a new name that comes after the filter was made is decided too", () => {
 test("a mistake gets a sentence that says what to do", () => {
   assert.match(parseFilter("nodes:n1").error, /“nodes” is not a field: use node/);
   assert.match(parseFilter("term>=x").error, /needs a number/);
-  assert.match(parseFilter("node>n1").error, /compared with “:” only/);
+  assert.match(parseFilter("node>n1").error, /supports only “:”/);
   assert.match(parseFilter("lvl>=loud").error, /one of trace/);
   assert.match(parseFilter("term>=1,2").error, /takes one value/);
   assert.match(parseFilter("node:").error, /needs a value/);

@@ -30,8 +30,8 @@ function lost(n, to, more = {}) {
 
 test("heartbeats that reach nobody are one row, and those that one misses another", () => {
   const all = [0, 1, 2, 3].flatMap((at) => lost(at * 2, at % 2 ? "n2" : "n3"));
-  assert.deepEqual(rowsOf(all), ["4 heartbeats of n1 reach nobody"]);
-  assert.deepEqual(rowsOf(all, { others: 4 }), ["4 heartbeats of n1 do not reach n3, n2"]);
+  assert.deepEqual(rowsOf(all), ["4 heartbeats from n1 reach no peer"]);
+  assert.deepEqual(rowsOf(all, { others: 4 }), ["4 heartbeats from n1 do not reach n3, n2"]);
   assert.equal(rowsOf(all, { filter: "" }).length, 8);
   assert.deepEqual(rowsOf(lost(0, "n2")), ["n1 loses a message to n2: loss"]);
 });

@@ -37,7 +37,7 @@ test("what is not text is shown as text", () => {
 
 test("a block keeps its lines and nothing else that is unseen", () => {
   assert.equal(visibleBlock("a\n  b\u202e", 100), "a\n  b⟨202e⟩");
-  assert.match(visibleBlock("x".repeat(50), 10), /^x{10}\n… cut after 10 characters$/);
+  assert.match(visibleBlock("x".repeat(50), 10), /^x{10}\n… truncated after 10 characters$/);
 });
 
 test("JSON is laid out with short parts on one line", () => {

@@ -66,14 +66,14 @@ test("after the last match comes the first again, and what is nowhere is said", 
   const { find } = seekerOf(store, (n) => (store.cursor = n));
   try {
     await find("votes for", 1);
-    assert.deepEqual([store.cursor, store.notice], [1, "“votes for”: from the beginning again"]);
+    assert.deepEqual([store.cursor, store.notice], [1, "“votes for”: search wrapped to the start"]);
     await find("votes for", 1);
     assert.deepEqual([store.cursor, store.notice], [3, ""]);
     await find("votes for", -1);
     await find("votes for", -1);
-    assert.deepEqual([store.cursor, store.notice], [3, "“votes for”: from the end again"]);
+    assert.deepEqual([store.cursor, store.notice], [3, "“votes for”: search wrapped to the end"]);
     await find("nothing", 1);
-    assert.deepEqual([store.cursor, store.notice], [3, "no event holds “nothing”"]);
+    assert.deepEqual([store.cursor, store.notice], [3, "no event contains “nothing”"]);
   } finally {
     source.local = null;
   }

@@ -4,7 +4,7 @@ import { barsOf, ordinalAt } from "../../core/figures.js";
 import { BINDINGS, bindingOf, keyOf } from "../../core/keys.js";
 import { ClusterModel } from "../../core/model.js";
 import { nodeNames, roleWord, termColour } from "../../core/roles.js";
-import { indexOf, keysOf, kindOf, summaryOf } from "../../core/schema.js";
+import { indexOf, isReply, keysOf, kindOf, summaryOf } from "../../core/schema.js";
 import { age, grouped, Rate, ServerClock, timeOf, timeOfDay } from "../../core/time.js";
 import { EntryTree } from "../../core/tree.js";
 import { readHash, writeHash } from "../../core/url.js";
@@ -58,6 +58,11 @@ test("an unknown type is an event like any other; a log line has its module's wo
   assert.deepEqual(kindOf("log", "graftd-http"), http);
   assert.equal(kindOf("constructor", "").word, "event");
   assert.equal(kindOf("log", "constructor").word, "constructor");
+});
+
+test("WriteInProgress is drawn as a reply", () => {
+  assert.ok(isReply("WriteInProgress") && isReply("AppendEntriesReply"));
+  assert.ok(!isReply("AppendEntries"));
 });
 
 test("details on one line leave out what is empty, and name what is long", () => {

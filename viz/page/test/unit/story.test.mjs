@@ -13,7 +13,7 @@ const storyOf = (told) => {
   story.receive({ type: "story", ...told });
   return story;
 };
-const headOf = (story) => story.moment?.head.flat()
+const headOf = (story) => story.moment?.title.flat()
   .map((part) => (typeof part === "string" ? part : part.t)).join("");
 
 test("news replace what they name, and merge incidents", () => {
@@ -22,20 +22,21 @@ test("news replace what they name, and merge incidents", () => {
   story.receive({ type: "story", now: killed.now, incidents: [{ ...older, to: null }], gone: ["x"] });
   assert.deepEqual(story.incidents.map(({ id }) => id), idle.incidents.map(({ id }) => id));
   assert.equal(story.incidents[1].to, null);
-  assert.deepEqual(story.reign, idle.reign);
+  assert.deepEqual(story.leaders, idle.leaders);
   assert.equal(headOf(story), "node0 is down.node2 leads.");
   story.receive({ type: "story", incidents: [], gone: [newest.id] });
   assert.equal(story.open.id, older.id);
 });
 
 test("what is empty may be left out", () => {
-  const story = storyOf({ members: ["a"], now: { at: 5, level: "ok" }, reign: [{ from: 1, to: 5 }],
-    incidents: [{ id: "1", from: 1, rows: [{ at: 1, mark: "note" }] }], quiet: [] });
-  assert.equal(story.reign[0].leader, null);
+  const story = storyOf({ members: ["a"], now: { at: 5, level: "ok" },
+    leaders: [{ from: 1, to: 5 }],
+    incidents: [{ id: "1", from: 1, steps: [{ at: 1, icon: "note" }] }], healthy_periods: [] });
+  assert.equal(story.leaders[0].leader, null);
   assert.equal(story.open.to, null);
   assert.deepEqual(story.moment.states, []);
   story.step(1);
-  assert.deepEqual([story.moment.head, story.moment.states, story.moment.level], [[[]], [], "ok"]);
+  assert.deepEqual([story.moment.title, story.moment.states, story.moment.level], [[[]], [], "ok"]);
 });
 
 test("the story of another record replaces the one before, the same one goes on", () => {
@@ -85,10 +86,10 @@ test("the cursor goes from row to row, and to the row that was in force at a tim
   assert.equal(story.step(-1), false);
   assert.equal(story.step(1), true);
   assert.equal(headOf(story), "node2, the leader, was cut off from both others.");
-  assert.equal(story.moment.at, newest.rows[0].at);
+  assert.equal(story.moment.at, newest.steps[0].at);
   story.turn(1);
   assert.deepEqual([story.open.id, story.row], [older.id, -1]);
-  story.go(older.rows[1].at + 500);
+  story.go(older.steps[1].at + 500);
   assert.equal(story.row, 1);
   story.follow();
   assert.deepEqual([story.open.id, story.moment.at], [older.id, 0]);
@@ -97,7 +98,8 @@ test("the cursor goes from row to row, and to the row that was in force at a tim
 test("an expert's cursor has the story's words where something happened, else its own", () => {
   const story = storyOf(idle);
   const [newest] = idle.incidents;
-  const seen = { at: newest.rows[2].at + 10, head: [["node1 leads term 4."]], level: "ok", facts: [],
+  const seen = { at: newest.steps[2].at + 10, title: [["node1 leads term 4."]], level: "ok",
+    facts: [],
     likely: false, members: [], states: [], votes: [], member: "" };
   story.look(seen);
   assert.match(headOf(story), /^node1 leads term 4, with the vote of node0/);
@@ -121,7 +123,7 @@ test("a link may name an incident before it is told, and one that never comes do
 
 test("a broken rule stays open until it is over", () => {
   const [newest, older, ...rest] = idle.incidents;
-  const broken = { ...older, kind: "rule-broken", to: null };
+  const broken = { ...older, kind: "invariant-violated", to: null };
   assert.equal(storyOf({ ...idle, incidents: [newest, broken, ...rest] }).open.id, older.id);
 });
 
@@ -158,9 +160,9 @@ test("with many members only those have a lane of whom there is something to see
 
 test("who joined later, or was removed before, has no lane", async () => {
   const { lanesOf } = await import("../../views/trip.js");
-  const states = [{ is: "follows", term: 2 }, { is: "absent" }, { is: "leads", term: 2 }];
-  const rows = [{ at: 1, mark: "crown", member: "node2", text: [], states }];
-  const lanes = lanesOf({ id: "a", from: 1, to: 2, head: [], before: states, rows },
+  const states = [{ role: "follower", term: 2 }, { role: "absent" }, { role: "leader", term: 2 }];
+  const steps = [{ at: 1, icon: "elected", member: "node2", text: [], states }];
+  const lanes = lanesOf({ id: "a", from: 1, to: 2, title: [], before: states, steps },
     ["node0", "node1", "node2"], false);
   assert.deepEqual(lanes.labels, ["node0", "node2"]);
 });

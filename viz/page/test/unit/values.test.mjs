@@ -13,7 +13,7 @@ function entry(i, fields, decided) {
     { type: "log.append", d: { first: i, prev: `h${i - 1}`, entries: [{ i, t: 1, h, ...fields }] } },
     { type: "commit", d: { from: i - 1, to: i, h, t: 1 } },
   ];
-  if (decided) told.push({ type: "decide", d: { index: i, h, ...decided } });
+  if (decided) told.push({ type: "txn.apply", d: { index: i, h, ...decided } });
   return [...told, { type: "apply", d: { first: i, last: i, hs: [h], revs: [i + 100] } }];
 }
 
@@ -32,7 +32,7 @@ test("a store has what puts, deletes and transactions left, at their revisions",
     entry(2, { op: "put", key: "a", val: "1", vlen: 1 }),
     entry(3, { op: "txn" }, { rev: 103, keys: [{ key: "a", val: "2", vlen: 1 },
       { key: "b", val: "x", vlen: 300 }] }),
-    entry(4, { op: "txn" }, { rev: 103, held: false, keys: [] }),
+    entry(4, { op: "txn" }, { rev: 103, succeeded: false, keys: [] }),
     entry(5, { op: "del", key: "b" }));
   const values = valuesOf(model).get("n1");
   assert.deepEqual([...values.keys()].sort(), ["a", "b"]);
@@ -47,7 +47,7 @@ test("the first of those who want a name holds it, and the next one when its lea
     { granted: [{ lease, ttl_us: 10e6 }],
       keys: [{ key: `backup/${lease}234567890`, val: `host:${lease}`, vlen: 6, lease }] }));
   const end = entry(4, { op: "txn" },
-    { ended: [7], keys: [{ key: "backup/7234567890", gone: true }] });
+    { revoked_leases: [7], keys: [{ key: "backup/7234567890", deleted: true }] });
   const holder = (model) => {
     const leases = leasesOf(model, valuesOf(model));
     return [leases.map(({ id }) => id), [...holdersOf(leases)].map((write) => write.val)];
@@ -62,7 +62,7 @@ test("signs of life and what watchers were told are as of the cursor, and count 
   for (let again = 0; again < 2; again += 1) {
     for (const n of [50, 60]) {
       tree.take(event(n, { type: "client.req", d: { kind: "keepalive", lease: 7 } }));
-      tree.take(event(n + 1, { type: "client.resp", d: { told: [{ key: "a", rev: 9 }] } }));
+      tree.take(event(n + 1, { type: "client.resp", d: { watch_events: [{ key: "a", rev: 9 }] } }));
     }
   }
   assert.equal(tree.notes.lastSign(7, 60), event(50).at);
