@@ -11,7 +11,7 @@ void Lessor::start(const Leases& leases, Instant now) {
   is_started_ = true;
   advanced_at_ = now;
   clock_ = started_at_ = logged_clock_ = leases.clock();
-  next_check_ = clock_ + 2 * options_.heartbeat_interval;
+  next_check_ = clock_ + check_interval();
   // Holders need a moment to find the new leader. The grace is counted from the logged deadline
   // too, so that a series of elections does not add it again and again.
   const Duration grace = 2 * options_.election_timeout;
@@ -29,6 +29,7 @@ void Lessor::stop() {
   timers_.clear();
   by_expiry_.clear();
   by_checkpoint_due_.clear();
+  renewals_.clear();
 }
 
 // A leader takes a step at least once per heartbeat, so a longer gap means that it was paused.
@@ -40,11 +41,24 @@ void Lessor::advance(Instant now, bool has_quorum) {
   }
 }
 
-std::optional<Instant> Lessor::next_expiry() const {
-  if (!is_running_ || by_expiry_.empty() || by_expiry_.begin()->first <= clock_) {
+std::optional<Instant> Lessor::next_deadline() const {
+  if (!is_running_ || by_expiry_.empty()) {
     return std::nullopt;
   }
-  return advanced_at_ + (by_expiry_.begin()->first - clock_);
+  Duration next = by_expiry_.begin()->first;
+  if (check_interval() < 2 * options_.heartbeat_interval && next_check_ > clock_) {
+    next = std::min(next, next_check_);
+  }
+  return next > clock_ ? std::optional(advanced_at_ + (next - clock_)) : std::nullopt;
+}
+
+// The time since the last checkpoint is lost when the leader changes. The interval therefore starts
+// far below a heartbeat, so that even very short terms make progress, and grows with the term's
+// age.
+Duration Lessor::check_interval() const {
+  const Duration age = clock_ - started_at_;
+  return std::max(std::clamp(age, options_.heartbeat_interval / 8, 2 * options_.heartbeat_interval),
+                  std::min(age / 8, 2 * options_.election_timeout));
 }
 
 void Lessor::set_timer(LeaseId id, const Timer& timer) {
@@ -78,14 +92,37 @@ std::optional<Duration> Lessor::time_left(LeaseId id) const {
              : std::optional(std::max(found->second.expiry - clock_, Duration{}));
 }
 
-std::optional<LeaseCheckpoint> Lessor::renew(LeaseId id, const Lease& lease, Index applied) {
+void Lessor::restart(LeaseId id, Duration ttl) {
   const Index checkpoint_index = timers_.at(id).checkpoint_index;
-  grant(id, lease.time);
+  grant(id, ttl);
   timers_.at(id).checkpoint_index = checkpoint_index;
-  if (lease.deadline == Duration{} && checkpoint_index <= applied) {
+}
+
+std::optional<LeaseCheckpoint> Lessor::renew(LeaseId id, const Lease& lease, Index applied) {
+  restart(id, lease.time);
+  if (lease.deadline == Duration{} && timers_.at(id).checkpoint_index <= applied) {
     return std::nullopt;
   }
   return LeaseCheckpoint{.clock = clock_, .as_of = applied, .deadlines = {{id, Duration{}}}};
+}
+
+void Lessor::suspend(LeaseId id, Index renewal) {
+  Timer timer = timers_.at(id);
+  forget(id);
+  timer.checkpoint_due.reset();
+  timer.renewal = renewal;
+  timers_.emplace(id, timer);
+  renewals_.emplace_back(renewal, id);
+}
+
+void Lessor::resume(const Leases& leases, Index applied) {
+  for (; !renewals_.empty() && renewals_.front().first <= applied; renewals_.pop_front()) {
+    const auto [renewal, id] = renewals_.front();
+    if (const auto timer = timers_.find(id);
+        timer != timers_.end() && timer->second.renewal == renewal) {
+      restart(id, leases.find(id)->time);
+    }
+  }
 }
 
 std::vector<LeaseId> Lessor::take_expired(std::size_t limit) {
@@ -97,16 +134,14 @@ std::vector<LeaseId> Lessor::take_expired(std::size_t limit) {
   return expired;
 }
 
-// The time since the last checkpoint is lost when the leader changes. Checkpoints are therefore
-// frequent early in a term and shortly before an expiry, and rare otherwise.
+// Checkpoints are frequent early in a term and shortly before an expiry, and rare otherwise.
 std::optional<LeaseCheckpoint> Lessor::take_checkpoint(Index applied, Index index) {
   constexpr std::size_t deadlines_max = 10'000;
-  if (clock_ < next_check_ || timers_.empty()) {
+  if (clock_ < next_check_ || by_expiry_.empty()) {
     return std::nullopt;
   }
   const Duration age = clock_ - started_at_;
-  next_check_ = clock_ + std::max(2 * options_.heartbeat_interval,
-                                  std::min(age / 8, 2 * options_.election_timeout));
+  next_check_ = clock_ + check_interval();
 
   LeaseCheckpoint checkpoint{.clock = clock_, .as_of = applied};
   while (checkpoint.deadlines.size() < deadlines_max && !by_checkpoint_due_.empty() &&
@@ -144,6 +179,7 @@ void Replica::State::pursue_leases(Turn& turn) {
   if (!lessor.is_started()) {
     lessor.start(values.leases(), turn.now.mono);
   }
+  lessor.resume(values.leases(), applied);
   if (lessor.empty() || raft.transferring() || raft.disk_space() != DiskSpace::enough) {
     return;
   }
@@ -171,6 +207,7 @@ void Replica::State::renew_lease(Turn& turn, Ticket ticket, LeaseId id) {
     return waiting.move_to(ticket, phase::Queued{});
   }
   propose(turn, ticket, *clearing);
+  lessor.suspend(id, raft.log().last_index());
 }
 
 // The outcome of a keep-alive whose entry has just been applied.

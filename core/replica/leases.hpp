@@ -5,6 +5,7 @@
 #include "core/raft/options.hpp"
 #include "core/types.hpp"
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -40,8 +41,9 @@ class Lessor {
   // Moves the lease clock. Must be called before the other functions whenever time has passed.
   void advance(Instant now, bool has_quorum);
 
-  // When the next lease expires, if the clock is running and that is in the future.
-  std::optional<Instant> next_expiry() const;
+  // When the next lease expires or an early checkpoint is due, if the clock is running and that is
+  // in the future.
+  std::optional<Instant> next_deadline() const;
 
   void grant(LeaseId id, Duration ttl);
   void forget(LeaseId id);
@@ -51,6 +53,12 @@ class Lessor {
   // Restarts the countdown of a lease for which time_left() has a value. If this returns a
   // checkpoint, the keep-alive may be acknowledged only after that checkpoint was committed.
   std::optional<LeaseCheckpoint> renew(LeaseId id, const Lease& lease, Index applied);
+
+  // Stops the countdown until the entry `renewal` is applied. The holder is waiting for that entry,
+  // so a slow commit must not use up its TTL.
+  void suspend(LeaseId id, Index renewal);
+  // Restarts the countdown of each suspended lease whose renewal is applied.
+  void resume(const Leases& leases, Index applied);
 
   // Returns and forgets up to `limit` expired leases. The caller must propose their end.
   std::vector<LeaseId> take_expired(std::size_t limit);
@@ -63,11 +71,14 @@ class Lessor {
     Duration expiry{};
     std::optional<Duration> checkpoint_due{};  // nullopt once the lease has a checkpoint
     Index checkpoint_index{};                  // of the last one that this leader proposed for it
+    Index renewal{};  // the entry for which the countdown is suspended, or 0
   };
 
   using Queue = std::set<std::pair<Duration, LeaseId>>;
 
   void set_timer(LeaseId id, const Timer& timer);
+  void restart(LeaseId id, Duration ttl);
+  Duration check_interval() const;
 
   const Options& options_;
   bool is_started_ = false;
@@ -80,6 +91,7 @@ class Lessor {
   std::map<LeaseId, Timer> timers_;
   Queue by_expiry_;
   Queue by_checkpoint_due_;
+  std::deque<std::pair<Index, LeaseId>> renewals_;  // in log order
 };
 
 }  // namespace graftd

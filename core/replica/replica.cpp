@@ -39,7 +39,7 @@ Instant Replica::deadline() const {
   const bool may_lose_leader = state_->leader_status == LeaderContact::absent;
   return std::min({due,
                    state_->snapshot_check_due,
-                   state_->lessor.next_expiry().value_or(due),
+                   state_->lessor.next_deadline().value_or(due),
                    may_lose_leader ? state_->leader_lost_due : due});
 }
 

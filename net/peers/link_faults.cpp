@@ -129,7 +129,7 @@ void LinkFaults::expire(Instant now) {
   }
 }
 
-std::optional<Instant> LinkFaults::next_expiry() const {
+std::optional<Instant> LinkFaults::next_deadline() const {
   std::optional<Instant> next;
   for (const auto& [id, armed] : faults_) {
     if (armed.expires && (!next || *armed.expires < *next)) {

@@ -82,7 +82,7 @@ class LinkFaults {
 
   // Ends what has outlived its ttl; nobody else needs to.
   void expire(Instant now);
-  std::optional<Instant> next_expiry() const;
+  std::optional<Instant> next_deadline() const;
 
   std::vector<ActiveLinkFault> list() const;
 

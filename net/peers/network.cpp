@@ -257,7 +257,7 @@ void PeerNetwork::State::faults_changed(const NodeId& peer) {
 
 void PeerNetwork::State::arm_fault_timer() {
   std::optional<Instant> next = delayed.next_due();
-  if (const auto expiry = faults.next_expiry(); expiry && (!next || *expiry < *next)) {
+  if (const auto expiry = faults.next_deadline(); expiry && (!next || *expiry < *next)) {
     next = expiry;
   }
   if (!next || closed) {

@@ -15,7 +15,10 @@ struct LeaseUnderLeaders {
     lessor.grant(id, 6s);
   }
 
-  void elect() { lessor.start(leases, now); }
+  void elect() {
+    lessor.start(leases, now);
+    lessor.advance(now, true);
+  }
 
   void commit(const std::optional<LeaseCheckpoint>& checkpoint) {
     if (checkpoint) {
@@ -26,8 +29,9 @@ struct LeaseUnderLeaders {
 
   void run(Duration time, bool has_quorum = true) {
     for (const Instant end = now + time; now < end && !has_expired;) {
-      now += 50ms;
+      now = std::min({now + 50ms, end, lessor.next_deadline().value_or(end)});
       lessor.advance(now, has_quorum);
+      lessor.resume(leases, applied);
       has_expired = !lessor.take_expired(1).empty();
       commit(lessor.take_checkpoint(applied, applied.next()));
     }
@@ -49,6 +53,7 @@ struct LeaseUnderLeaders {
 TEST_CASE_FIXTURE(LeaseUnderLeaders, "L2: a silent lease expires although leaders keep changing") {
   Duration term = 300ms;
   SUBCASE("three times a second") {}
+  SUBCASE("twenty times a second") { term = 50ms; }
   SUBCASE("every second") { term = 1s; }
   SUBCASE("every three seconds") { term = 3s; }
   SUBCASE("just before it would expire") { term = 5900ms; }
@@ -89,6 +94,19 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders,
   now += 1min;
   run(5s);
   CHECK_FALSE(has_expired);
+}
+
+TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: the TTL starts when a slow keep-alive is acknowledged") {
+  run(5s);
+  const std::optional<LeaseCheckpoint> clearing = lessor.renew(id, *leases.find(id), applied);
+  REQUIRE(clearing);
+  lessor.suspend(id, applied.next());
+  run(10s);
+  commit(clearing);
+  run(5900ms);
+  CHECK_FALSE(has_expired);
+  run(200ms);
+  CHECK(has_expired);
 }
 
 TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a holder has time to find the new leader") {

@@ -103,14 +103,14 @@ TEST_CASE("a fault ends by itself when its time is over") {
   LinkFaults faults;
   faults.put("a", {.peer = peer, .cut = true, .ttl = 2s}, start);
   faults.put("b", {.peer = peer, .delay = 1ms, .ttl = 1s}, start);
-  CHECK(faults.next_expiry() == start + 1s);
+  CHECK(faults.next_deadline() == start + 1s);
   faults.expire(start + 999ms);
   CHECK(faults.list().size() == 2);
   faults.expire(start + 1s);
-  CHECK(faults.next_expiry() == start + 2s);
+  CHECK(faults.next_deadline() == start + 2s);
   faults.expire(start + 3s);
   CHECK(faults.empty());
-  CHECK_FALSE(faults.next_expiry());
+  CHECK_FALSE(faults.next_deadline());
 }
 
 TEST_CASE("each beginning and end is told, a change in place as both") {

@@ -96,7 +96,8 @@ TEST_CASE("commands that make no sense are refused, with what would") {
     CHECK(world.command(body)->status == 400);
   }
   const std::string long_value(LessonRoom::text_bytes_max + 1, 'x');
-  CHECK(world.command(R"({"action":"put","key":"k","value":")" + long_value + "\"}")->status == 400);
+  CHECK(world.command(R"({"action":"put","key":"k","value":")" + long_value + "\"}")->status ==
+        400);
 }
 
 TEST_CASE("a write is answered when it is confirmed") {
