@@ -34,7 +34,7 @@ function(graftd_library name folder)
   if(NOT folder IN_LIST graftd_not_unity)
     # This file alone includes spdlog, which takes as long to compile as the rest of its module.
     set(logging ${sources})
-    list(FILTER logging INCLUDE REGEX "/cmd/node/log\\.cpp$")
+    list(FILTER logging INCLUDE REGEX "/cmd/log/log\\.cpp$")
     list(REMOVE_ITEM sources ${logging})
     graftd_unity(sources ${name})
     set_property(SOURCE ${logging} PROPERTY COMPILE_OPTIONS ${graftd_cold_options})

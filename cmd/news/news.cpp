@@ -20,6 +20,14 @@ bool is_due(const std::optional<Instant>& told, Instant now) {
   return !told || now - *told >= said_again_after;
 }
 
+// Translates event::RoleChange::why into the `reason` field of "stepped down as leader".
+std::string step_down_reason(std::string_view why) {
+  if (why == "message") {
+    return "higher-term";
+  }
+  return why == "forgot" ? std::string("stale-data") : std::string(why);
+}
+
 }  // namespace
 
 News::News(NodeId self, Patience patience, Pace::Say say)
@@ -52,19 +60,25 @@ void News::on(const event::RoleChange& change, const Event& event) {
     ordered_ = change.why == "transfer";
   }
   if (change.to == "leader") {
-    const std::string before = !leader_            ? "no server led"
-                               : *leader_ == self_ ? "nobody led after it"
-                               : ordered_          ? leader_->text + " handed over to it"
-                                                   : leader_->text + " was not heard any more";
-    tell_leader(self_, before + ", and " + list_text(change.votes) + " voted for it", event);
+    const std::size_t voters = std::max(members_.voters().size(), change.votes.size());
+    const LogMessage message{
+        "elected leader",
+        {{"term", event.term.value},
+         {"votes", std::to_string(change.votes.size()) + "/" + std::to_string(voters)},
+         {"voted_by", nodes_field(change.votes)},
+         {"reason", ordered_ ? "transfer" : "election"}}};
+    tell_leader(self_, message, event);
   } else if (change.from == "leader") {
     const std::optional<NodeId> successor = std::exchange(successor_, std::nullopt);
+    LogMessage message{"stepped down as leader"};
+    if (successor) {
+      message.fields.emplace_back("reason", "transfer");
+      message.fields.emplace_back("successor", successor->text);
+    } else {
+      message.fields.emplace_back("reason", step_down_reason(change.why));
+    }
     pace_.tell(
-        "leader",
-        successor ? LogLevel::info : LogLevel::warn,
-        self_.text + " leads no more: " +
-            (successor ? "it handed over to " + successor->text : loss_of_leadership(change.why)),
-        event.at.mono);
+        "leader", successor ? LogLevel::info : LogLevel::warn, std::move(message), event.at.mono);
   }
 }
 
@@ -73,22 +87,22 @@ void News::on(const event::Transfer& transfer, const Event& /*event*/) {
 }
 
 void News::on(const event::LeaderSeen& seen, const Event& event) {
-  tell_leader(
-      seen.leader,
-      leader_ && *leader_ != seen.leader ? leader_->text + " led before" : "this node follows it",
-      event);
+  const LogMessage message{"following leader",
+                           {{"leader", seen.leader.text}, {"term", event.term.value}}};
+  tell_leader(seen.leader, message, event);
 }
 
-void News::tell_leader(const NodeId& leader, const std::string& how, const Event& event) {
-  std::string sentence =
-      leader.text + " leads in term " + std::to_string(event.term.value) + ": " + how;
+void News::tell_leader(const NodeId& leader, LogMessage message, const Event& event) {
+  if (leader_ && *leader_ != leader) {
+    message.fields.emplace_back("previous_leader", leader_->text);
+  }
   if (std::exchange(leaderless_told_, std::nullopt) && leaderless_since_) {
-    sentence +=
-        "; this node had heard no leader for " + short_text(event.at.mono - *leaderless_since_);
+    message.fields.emplace_back("leaderless_for",
+                                duration_field(event.at.mono - *leaderless_since_));
   }
   leaderless_since_.reset();
   leader_ = leader;
-  pace_.tell("leader", LogLevel::info, std::move(sentence), event.at.mono);
+  pace_.tell("leader", LogLevel::info, std::move(message), event.at.mono);
 }
 
 void News::on(const event::ConfigurationChange& change, const Event& event) {
@@ -96,9 +110,9 @@ void News::on(const event::ConfigurationChange& change, const Event& event) {
     return;
   }
   members_index_ = change.index;
-  for (auto& [id, sentence] : changes_between(members_, change.configuration)) {
+  for (auto& [id, message] : changes_between(members_, change.configuration)) {
     if (joined_ || (id == self_ && change.configuration.contains(self_))) {
-      pace_.tell("member " + id.text, LogLevel::info, std::move(sentence), event.at.mono);
+      pace_.tell("member " + id.text, LogLevel::info, std::move(message), event.at.mono);
     }
   }
   joined_ = joined_ || change.configuration.contains(self_);
@@ -107,7 +121,11 @@ void News::on(const event::ConfigurationChange& change, const Event& event) {
 
 void News::on(const event::LogLine& line, const Event& event) {
   if (line.module == "raft" && line.level == "error") {
-    pace_.tell(line.message, LogLevel::error, line.message, event.at.mono);
+    LogMessage message{line.message};
+    for (const auto& [key, value] : line.details) {
+      message.fields.emplace_back(key, value);
+    }
+    pace_.tell(line.message, LogLevel::error, std::move(message), event.at.mono);
   }
 }
 
@@ -117,7 +135,7 @@ void News::follow(const Configuration& members, Instant now) {
                 [&](const auto& one) { return !one.second.up && !members.contains(one.first); });
   for (const auto& [id, member] : members.members) {
     if (id != self_) {
-      peers_.try_emplace(id, Peer{.since = now, .why = "no connection has come about"});
+      peers_.try_emplace(id, Peer{.since = now, .why = "no connection was established"});
     }
   }
 }
@@ -147,7 +165,7 @@ void News::take_space(const SpaceLeft& left, Instant now) {
                          : left.space == DiskSpace::low  ? LogLevel::warn
                                                          : LogLevel::error;
   was_full_ = was_full_ || left.space == DiskSpace::none;
-  pace_.tell("space", level, space_sentence(left), now);
+  pace_.tell("space", level, space_message(left), now);
 }
 
 void News::take_write(Duration took) {
@@ -168,20 +186,26 @@ void News::look(const Look& look, Instant now) {
 }
 
 // The second time in a minute is told as soon as the first; beyond that, only how it ended.
-void News::tell_loss(const NodeId& id, Peer& peer, const std::string& how, Instant now) {
+void News::tell_loss(const NodeId& id, Peer& peer, LogMessage message, Instant now) {
   peer.again = peer.back_told && !is_due(peer.back_told, now);
-  const std::string what = !peer.seen   ? " cannot be reached"
-                           : peer.again ? " is lost again"
-                                        : " is lost";
-  const std::string kind = what + (peer.up ? " though it is connected" : ": " + how);
-  pace_.tell("peer " + id.text, LogLevel::warn, id.text + what + ": " + how, now, kind);
+  const std::string kind =
+      message.text + (peer.again ? " again" : "") + (peer.up ? std::string() : peer.why);
+  message.fields.insert(message.fields.begin(), LogField("peer", id.text));
+  if (peer.again) {
+    message.fields.emplace_back("flapping", "true");
+  }
+  pace_.tell("peer " + id.text, LogLevel::warn, std::move(message), now, kind);
 }
 
 void News::tell_return(const NodeId& id, Peer& peer, Duration after, Instant now) {
   peer.back_told = now;
-  const std::string what = !peer.seen ? " is reached" : peer.again ? " is back again" : " is back";
-  const std::string sentence = id.text + what + " after " + short_text(after);
-  pace_.tell("peer " + id.text, LogLevel::info, sentence, now, what);
+  LogMessage message{peer.seen ? "peer is reachable again" : "connected to peer",
+                     {{"peer", id.text}, {"after", duration_field(after)}}};
+  const std::string kind = message.text + (peer.again ? " again" : "");
+  if (peer.again) {
+    message.fields.emplace_back("flapping", "true");
+  }
+  pace_.tell("peer " + id.text, LogLevel::info, std::move(message), now, kind);
 }
 
 void News::look_at_peers(Instant now) {
@@ -191,7 +215,9 @@ void News::look_at_peers(Instant now) {
       continue;
     }
     peer.told = true;
-    tell_loss(id, peer, peer.why, now);
+    const LogMessage message{peer.seen ? "lost connection to peer" : "cannot connect to peer",
+                             {{"error", peer.why}}};
+    tell_loss(id, peer, message, now);
   }
 }
 
@@ -210,11 +236,9 @@ void News::look_for_silence(const std::vector<MemberReport>& members, Instant no
     const Duration unheard(std::max<std::int64_t>(report->last_contact_us, 0));
     peer.silent_since = peer.silent_since.value_or(now - unheard);
     if (now - *peer.silent_since >= patience_.silent && !std::exchange(peer.silence_told, true)) {
-      tell_loss(id,
-                peer,
-                "it is connected, but has been silent for " + short_text(now - *peer.silent_since) +
-                    "; does its process hang, or does the network lose what it says?",
-                now);
+      const LogMessage message{"peer is connected but not responding",
+                               {{"silent_for", duration_field(now - *peer.silent_since)}}};
+      tell_loss(id, peer, message, now);
     }
   }
 }
@@ -233,15 +257,11 @@ void News::look_for_leader(const StatusReport& status, Instant now) {
   leaderless_since_ = since;
   if (now - since >= patience_.leaderless && is_due(leaderless_told_, now)) {
     leaderless_told_ = now;
-    pace_.tell("leader",
-               LogLevel::warn,
-               "no leader for " + short_text(now - since) +
-                   ", so nothing can be written through this node: " + voters_here(),
-               now);
+    pace_.tell("leader", LogLevel::warn, no_leader_message(now - since), now);
   }
 }
 
-std::string News::voters_here() const {
+LogMessage News::no_leader_message(Duration duration) const {
   const std::vector<NodeId> voters = members_.voters();
   std::vector<NodeId> missing;
   for (const NodeId& voter : voters) {
@@ -250,24 +270,25 @@ std::string News::voters_here() const {
       missing.push_back(voter);
     }
   }
-  return std::to_string(voters.size() / 2 + 1) + " of " + std::to_string(voters.size()) +
-         " voters are needed, and " +
-         (missing.empty() ? "all are connected with this node, but none is heard to lead"
-                          : list_text(missing) + " cannot be reached from here");
+  return LogMessage{
+      "no leader; writes are unavailable on this node",
+      {{"duration", duration_field(duration)},
+       {"quorum", std::to_string(voters.size() / 2 + 1) + "/" + std::to_string(voters.size())},
+       {"unreachable", nodes_field(missing)}}};
 }
 
 // Told once: a node does without whoever wants its events, perhaps for ever.
 void News::look_at_events(const std::optional<HeldBack>& events, Instant now) {
   if (!events) {
     if (std::exchange(held_events_told_, false)) {
-      pace_.tell("events", LogLevel::info, "its events arrive again", now);
+      pace_.tell("events", LogLevel::info, LogMessage{"event delivery resumed"}, now);
     }
   } else if (events->lasts >= patience_.held_events && !std::exchange(held_events_told_, true)) {
-    pace_.tell("events",
-               LogLevel::warn,
-               "its events do not arrive: " + events->why +
-                   "; it goes on without, and sends the latest when they are taken",
-               now);
+    pace_.tell(
+        "events",
+        LogLevel::warn,
+        LogMessage{"cannot deliver events; buffering the most recent", {{"error", events->why}}},
+        now);
   }
 }
 
@@ -277,8 +298,8 @@ void News::look_at_disk(const Look& look, Instant now) {
     hanging_told_ = now;
     pace_.tell("disk",
                LogLevel::warn,
-               "the disk has not answered for " + short_text(now - *look.writing_since) +
-                   ": what this node was sent since waits for it",
+               LogMessage{"disk write is stalled",
+                          {{"duration", duration_field(now - *look.writing_since)}}},
                now);
   }
   if (slow_writes_ == 0 || !is_due(slow_told_, now)) {
@@ -286,13 +307,12 @@ void News::look_at_disk(const Look& look, Instant now) {
   }
   slow_told_ = now;
   const std::size_t count = std::exchange(slow_writes_, 0);
-  pace_.tell("slow disk",
-             LogLevel::warn,
-             "the disk is slow: " + std::to_string(count) + (count == 1 ? " write" : " writes") +
-                 " of the log took longer than " + short_text(patience_.write) + ", the slowest " +
-                 short_text(std::exchange(slowest_, Duration{})) +
-                 "; clients wait for each of them (`graftd node check` measures the disk)",
-             now);
+  const LogMessage message{"slow disk writes",
+                           {{"count", count},
+                            {"threshold", duration_field(patience_.write)},
+                            {"slowest", duration_field(std::exchange(slowest_, Duration{}))},
+                            {"hint", "measure the disk with `graftd node check`"}}};
+  pace_.tell("slow disk", LogLevel::warn, message, now);
 }
 
 }  // namespace graftd

@@ -14,8 +14,8 @@
 
 namespace graftd {
 
-// What happens to a node and concerns people, in sentences: who leads and why, who is a member, who
-// was lost and is back, how the disk does. It follows the events, the links and the clock, and
+// What happens to a node and concerns people, as log messages: who leads and why, who is a member,
+// who was lost and is back, how the disk does. It follows the events, the links and the clock, and
 // decides nothing. Lives on the loop.
 class News {
  public:
@@ -80,16 +80,16 @@ class News {
   void on(const event::Transfer& transfer, const Event& event);
   void on(const event::ConfigurationChange& change, const Event& event);
   void on(const event::LogLine& line, const Event& event);
-  void tell_leader(const NodeId& leader, const std::string& how, const Event& event);
+  void tell_leader(const NodeId& leader, LogMessage message, const Event& event);
   void follow(const Configuration& members, Instant now);
-  void tell_loss(const NodeId& id, Peer& peer, const std::string& how, Instant now);
+  void tell_loss(const NodeId& id, Peer& peer, LogMessage message, Instant now);
   void tell_return(const NodeId& id, Peer& peer, Duration after, Instant now);
   void look_at_peers(Instant now);
   void look_for_silence(const std::vector<MemberReport>& members, Instant now);
   void look_for_leader(const StatusReport& status, Instant now);
   void look_at_disk(const Look& look, Instant now);
   void look_at_events(const std::optional<HeldBack>& events, Instant now);
-  std::string voters_here() const;
+  LogMessage no_leader_message(Duration duration) const;
 
   NodeId self_;
   Patience patience_;

@@ -6,20 +6,20 @@
 namespace graftd {
 
 void Pace::tell(
-    const std::string& topic, LogLevel level, std::string sentence, Instant now, std::string kind) {
-  kind = kind.empty() ? sentence : std::move(kind);
+    const std::string& topic, LogLevel level, LogMessage message, Instant now, std::string kind) {
+  kind = kind.empty() ? format_message(message) : std::move(kind);
   if (!topics_.contains(topic)) {
     make_place();
   }
   Topic& about = topics_[topic];
   about.last = now;
   if (has_room(about, kind, now)) {
-    say(about, level, sentence, std::move(kind), now);
+    say(about, level, std::move(message), std::move(kind), now);
     return;
   }
   about.left_out += about.held ? 1U : 0U;
   about.level = level;
-  about.held = std::move(sentence);
+  about.held = std::move(message);
   about.kind = std::move(kind);
   about.held_at = now;
 }
@@ -52,23 +52,23 @@ bool Pace::has_room(Topic& topic, const std::string& kind, Instant now) {
 }
 
 // What was held back is older than this, and no longer true.
-void Pace::say(
-    Topic& topic, LogLevel level, const std::string& sentence, std::string kind, Instant now) {
+void Pace::say(Topic& topic, LogLevel level, LogMessage message, std::string kind, Instant now) {
   const std::size_t left_out = std::exchange(topic.left_out, 0) + (topic.held ? 1U : 0U);
   topic.held.reset();
-  say_(level,
-       left_out == 0 ? sentence
-                     : sentence + " (" + std::to_string(left_out) + " left out before it)");
+  if (left_out > 0) {
+    message.fields.emplace_back("suppressed", left_out);
+  }
+  say_(level, message);
   topic.said.push_back({now, std::move(kind)});
 }
 
 void Pace::say_held(Topic& topic, Instant now) {
-  std::string sentence = *std::exchange(topic.held, std::nullopt);
+  LogMessage message = *std::exchange(topic.held, std::nullopt);
   if (const auto ago = std::chrono::duration_cast<std::chrono::seconds>(now - topic.held_at);
       ago.count() >= 5) {
-    sentence += ", " + std::to_string(ago.count()) + " s ago";
+    message.fields.emplace_back("delayed", std::to_string(ago.count()) + "s");
   }
-  say(topic, topic.level, sentence, std::move(topic.kind), now);
+  say(topic, topic.level, std::move(message), std::move(topic.kind), now);
 }
 
 void Pace::make_place() {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/news/log_line.hpp"
+#include "cmd/log/log_line.hpp"
 #include "core/types.hpp"
 
 #include <chrono>
@@ -18,7 +18,7 @@ namespace graftd {
 // ends with is true, however often a thing changed.
 class Pace {
  public:
-  using Say = std::function<void(LogLevel, const std::string& sentence)>;
+  using Say = std::function<void(LogLevel, const LogMessage& message)>;
 
   static constexpr Duration period = std::chrono::minutes(1);
   static constexpr std::size_t sentences_max = 10;  // of one topic in a period
@@ -30,7 +30,7 @@ class Pace {
   // `kind`: what makes two sentences the same, if they differ in a number only.
   void tell(const std::string& topic,
             LogLevel level,
-            std::string sentence,
+            LogMessage message,
             Instant now,
             std::string kind = "");
 
@@ -50,15 +50,14 @@ class Pace {
     Instant last;
     std::deque<Said> said;  // in the last period
     LogLevel level = LogLevel::info;
-    std::optional<std::string> held;
+    std::optional<LogMessage> held;
     std::string kind;  // of that
     Instant held_at;
     std::size_t left_out = 0;
   };
 
   static bool has_room(Topic& topic, const std::string& kind, Instant now);
-  void say(
-      Topic& topic, LogLevel level, const std::string& sentence, std::string kind, Instant now);
+  void say(Topic& topic, LogLevel level, LogMessage message, std::string kind, Instant now);
   void say_held(Topic& topic, Instant now);
   void make_place();
 

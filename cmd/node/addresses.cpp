@@ -3,7 +3,7 @@
 #include "cmd/cli/loopback.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
-#include "cmd/node/log.hpp"
+#include "cmd/log/log.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <variant>
@@ -113,9 +113,9 @@ std::vector<std::string> addresses_that_lead_here(const Configuration& members,
     const auto read = read_host_port(member.raft_address);
     const auto* address = std::get_if<HostPort>(&read);
     if (id != self && address != nullptr && leads_here(*address)) {
-      sentences.push_back(id.text + " tells its peers to reach it at " + member.raft_address +
+      sentences.push_back(id.text + " advertises the peer address " + member.raft_address +
                           ", which is an address of this machine; start " + id.text +
-                          " with -raddr and one that only it has");
+                          " with -raddr set to its own unique address");
     }
   }
   return sentences;
@@ -125,7 +125,7 @@ void warn_of_addresses_that_lead_here(const Configuration& members,
                                       const NodeId& self,
                                       const HostPort& through) {
   for (const std::string& sentence : addresses_that_lead_here(members, self, through)) {
-    log_warning(sentence);
+    log_warning("member advertises an address of this machine", {{"detail", sentence}});
   }
 }
 

@@ -75,7 +75,7 @@ constexpr std::array<NodeFlag, 21> flags = {{
      "info)"},
     {"log-format",
      "text|json",
-     "text, or json for one object per line with time, level, node and msg (default text)"},
+     "text, or json for one object per line with one key per field (default text)"},
 }};
 
 constexpr const char* examples =

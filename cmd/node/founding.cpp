@@ -1,7 +1,7 @@
 #include "cmd/node/founding.hpp"
 
 #include "cmd/cli/machine.hpp"
-#include "cmd/node/log.hpp"
+#include "cmd/log/log.hpp"
 #include "cmd/node/membership.hpp"
 #include "cmd/node/process_state.hpp"
 #include "cmd/node/store.hpp"
@@ -51,11 +51,14 @@ void tell_of_other_cluster(const HostPort& at,
                            const ClusterId& other,
                            const ClusterId& own,
                            bool has_leader) {
-  log_lasting_warning(
-      to_string(at) + " of -peers belongs to cluster " + other.text + ", this node to " + own.text +
-      (has_leader ? ": give every node the same -peers, and start those that are to come over with "
-                    "another, empty directory"
-                  : ", which has no leader: start its other members"));
+  const std::string hint = has_leader ? "give every node the same -peers, and start the nodes that "
+                                        "should switch clusters with an empty data directory"
+                                      : "that cluster has no leader; start its other members";
+  log_lasting_warning("node in -peers belongs to another cluster",
+                      {{"address", to_string(at)},
+                       {"other_cluster", other.text},
+                       {"cluster", own.text},
+                       {"hint", hint}});
 }
 
 }  // namespace
@@ -200,8 +203,8 @@ std::optional<std::vector<HostPort>> find_founded(const NodeOptions& options) {
       return std::nullopt;
     }
     if (std::chrono::steady_clock::now() >= tell_at) {
-      log_info("waiting for " + to_string(founder) +
-               ", the smallest address of -peers, to found the cluster");
+      log_info("waiting for the lowest address in -peers to bootstrap the cluster",
+               {{"address", to_string(founder)}});
       tell_at += waiting_told_every;
     }
     std::this_thread::sleep_for(asking_pause);
@@ -304,16 +307,21 @@ void NodeProcess::State::on_foreign_call(const ForeignCall& call) {
     if (!may_be_second() || (members > 1 && members >= older.members)) {
       return;
     }
-    const std::string both = call.caller.text + " of cluster " + call.cluster.text + " has " +
-                             identity.node.text + " as a member";
     if (members == 1 && !took_writes) {
-      return go_back(older, both);
+      return go_back(older, call.caller.text + " lists this node as a member");
     }
-    log_error(both + ", but it founded cluster " + identity.cluster.text + " since, and that has " +
-              (members == 1 ? "taken writes" : "other members, but fewer") +
-              "; what was written there stays in " + options.data_directory +
-              ". To go back, start it with another, empty directory; to go on with this cluster "
-              "beside the older one, start it once with -force-new-cluster");
+    log_error(
+        "this node is a member of an older cluster but has bootstrapped a new one",
+        {{"peer", call.caller.text},
+         {"other_cluster", call.cluster.text},
+         {"cluster", identity.cluster.text},
+         {"reason",
+          members == 1 ? "the new cluster has accepted writes"
+                       : "the new cluster has other members, but fewer"},
+         {"data_dir", options.data_directory},
+         {"hint",
+          "the new cluster's data stays in data_dir; to rejoin the older cluster, start with "
+          "another, empty directory; to keep both clusters, start once with -force-new-cluster"}});
     end(node_exit_refused);
   });
 }
@@ -355,7 +363,7 @@ void NodeProcess::State::look_for_better_cluster() {
   inquiry.ask(question, [this, members](const OtherCluster& better) {
     if (!ending && gathers() && replica->configuration_is_committed() &&
         replica->configuration().members.size() == members) {
-      go_back(better, "others of -peers are in cluster " + better.cluster.text);
+      go_back(better, "other nodes in -peers belong to that cluster");
     }
   });
 }
@@ -386,8 +394,9 @@ std::optional<Refused> NodeProcess::State::refusal_of_founder(const Request& req
 // Nobody was promised anything here. The others hear no more of this server at once: nobody may
 // join a cluster that is left.
 void NodeProcess::State::go_back(const OtherCluster& to, const std::string& why) {
-  log_warning(why + ", and nothing was written to cluster " + identity.cluster.text + " of " +
-              identity.node.text + ", so it leaves that and goes there");
+  log_warning(
+      "leaving an empty cluster to join another",
+      {{"cluster", identity.cluster.text}, {"other_cluster", to.cluster.text}, {"reason", why}});
   way_back = to;
   peers->close();
   end(0);

@@ -1,5 +1,6 @@
 #include "cmd/node/http.hpp"
 
+#include "cmd/log/log.hpp"
 #include "core/ensure.hpp"
 #include "net/api/backup.hpp"
 #include "net/api/faults.hpp"
@@ -128,7 +129,7 @@ HttpServerOptions http_options_of(const NodeOptions& options) {
   http.goes_first = [](const std::string& path) {
     return is_chaos(path) || path == "/health" || api_goes_first(path);
   };
-  http.say = log_warning;
+  http.say = detail_logger(LogLevel::warn, "HTTP server problem");
   http.certificates = options.certificates;
   http.requires_client_certificate = options.client_cert_auth;
   http.routes = api_route_names().size();
@@ -306,7 +307,7 @@ HttpTake NodeFront::take_grpc(asio::io_context& own) {
   ensure(desk != desks_.end(), "each server has a desk");
   return [&http = *(*desk)->http](HttpTakeover connection) {
     GrpcLimits limits;
-    limits.say = log_warning;
+    limits.say = detail_logger(LogLevel::warn, "gRPC server problem");
     return serve_grpc(std::move(connection), limits, answer_etcd_calls(http.etcd()));
   };
 }

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/call.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/node/log.hpp"
+#include "cmd/log/log.hpp"
 #include "net/api/kv.hpp"
 #include "net/http/client.hpp"
 #include "net/http/node_mark.hpp"
@@ -311,10 +311,11 @@ std::variant<Joined, JoinFailure> ask_to_join(const NodeOptions& options,
     Attempt<Joined> result = join_through(endpoint, options, identity, was_member, seen);
     const auto* failure = std::get_if<JoinFailure>(&result);
     if (failure != nullptr && failure->member && !std::exchange(told, true)) {
-      log_info("member of cluster " + identity.cluster.text + ", catching up with it");
+      log_info("added to cluster; catching up", {{"cluster", identity.cluster.text}});
     }
     if (failure != nullptr && failure->elsewhere && was_member) {
-      log_lasting_warning(failure->sentence);
+      log_lasting_warning("join address belongs to another cluster",
+                          {{"error", failure->sentence}});
     }
     return result;
   };

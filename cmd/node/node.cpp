@@ -3,10 +3,10 @@
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/hangup.hpp"
 #include "cmd/cli/machine.hpp"
+#include "cmd/log/log.hpp"
 #include "cmd/node/check.hpp"
 #include "cmd/node/founding.hpp"
 #include "cmd/node/http.hpp"
-#include "cmd/node/log.hpp"
 #include "cmd/node/process.hpp"
 #include "cmd/node/store.hpp"
 #include "cmd/subcommands.hpp"
@@ -39,19 +39,20 @@ void take_open_files(NodeOptions& options) {
   options.files_max = raise_open_files();
   const HttpServerOptions http = http_options_of(options);
   if (http.connections_max < HttpServerOptions().connections_max) {
-    log_warning(few_connections_sentence(http, options.files_max));
+    log_warning("open file limit restricts client connections",
+                {{"detail", few_connections_sentence(http, options.files_max)}});
   }
 }
 
 void take_certificates(NodeOptions& options) {
   if (!options.certs.empty()) {
-    options.certificates =
-        std::make_shared<Certificates>(CertificatesOptions{.folder = options.certs,
-                                                           .serves = true,
-                                                           .member = options.id.text,
-                                                           .tolerates_plain = options.insecure,
-                                                           .tell = log_info,
-                                                           .warn = log_warning});
+    options.certificates = std::make_shared<Certificates>(
+        CertificatesOptions{.folder = options.certs,
+                            .serves = true,
+                            .member = options.id.text,
+                            .tolerates_plain = options.insecure,
+                            .tell = detail_logger(LogLevel::info, "TLS certificate status"),
+                            .warn = detail_logger(LogLevel::warn, "TLS certificate problem")});
     use_credentials({options.certificates});
   }
 }
@@ -62,11 +63,20 @@ RunEnd run_once(const NodeOptions& options, DataDirectory& directory) {
   return process.run([&] { return open_store(options, directory); });
 }
 
+// Reports a problem with the command itself: as a plain line, unless a program reads the log.
+void report_command_problem(LogLevel level, const std::string& text, const std::string& detail) {
+  if (log_is_machine_read()) {
+    log_at(level, LogMessage{text, {{"detail", detail}}});
+  } else {
+    std::cerr << "graftd node: " << detail << "\n";
+  }
+}
+
 // Until SIGINT or SIGTERM; returns the exit code.
 int run_node(const NodeOptions& wanted) {
   start_log(wanted.id.text, wanted.log_level, wanted.log_format);
   for (const std::string& warning : wanted.warnings) {
-    log_of_command(LogLevel::warn, warning, wanted.log_format);
+    report_command_problem(LogLevel::warn, "configuration problem", warning);
   }
   try {
     const std::string foreign = foreign_files_sentence(wanted.data_directory);
@@ -78,7 +88,7 @@ int run_node(const NodeOptions& wanted) {
     start_log(options.id.text, options.log_level, options.log_format);
     for (const std::string& warning : {foreign, directory.warning()}) {
       if (!warning.empty()) {
-        log_warning(warning);
+        log_warning("data directory problem", {{"detail", warning}});
       }
     }
     take_open_files(options);
@@ -86,10 +96,8 @@ int run_node(const NodeOptions& wanted) {
     RunEnd end = run_once(options, directory);
     while (!end.way_back.empty()) {
       if (end.overruled) {
-        log_warning(
-            "begins anew, as if it had lost its disk; what was confirmed here, and the "
-            "cluster has forgotten, is kept in " +
-            directory.path_of(set_aside_stores(directory)));
+        log_warning("moved diverged data aside; rejoining with an empty log",
+                    {{"path", directory.path_of(set_aside_stores(directory))}});
       }
       leave_cluster(directory);
       options.join = std::move(end.way_back);
@@ -100,7 +108,7 @@ int run_node(const NodeOptions& wanted) {
     }
     return end.exit_code;
   } catch (const CannotRun& failure) {
-    log_of_command(LogLevel::error, failure.what(), wanted.log_format);
+    report_command_problem(LogLevel::error, "cannot run node", failure.what());
     return failure.exit_code;
   }
 }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/cli/arguments.hpp"
-#include "cmd/node/log.hpp"
+#include "cmd/log/log.hpp"
 #include "core/host_port.hpp"
 #include "core/raft/options.hpp"
 #include "core/types.hpp"

@@ -1,6 +1,6 @@
 // How a node begins and ends: it says what it waits for until it has its place in a cluster, and
 // hands leadership over, answers what it was asked and tells its last events before it goes.
-#include "cmd/node/log.hpp"
+#include "cmd/log/log.hpp"
 #include "cmd/node/process_state.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -104,15 +104,15 @@ void NodeProcess::State::announce_own_address() {
   }
   announced_at = replica->configuration_index();
   if (!self->raft_address.empty()) {  // a backup is restored without one
-    log_info("telling the cluster that " + identity.node.text + " has moved from " +
-             self->raft_address + " to " + raft);
+    log_info("announcing new peer address",
+             {{"address", raft}, {"previous_address", self->raft_address}});
   }
   ask(JoinRequest{identity.node, raft, http_address, identity.directory},
       moment_now().mono + std::chrono::minutes(1),
       {},
       [](const Answer& answer) {
         if (const auto* refused = std::get_if<Refused>(&answer.outcome)) {
-          log_warning("the cluster did not take the new address: " + refused->message);
+          log_warning("cluster rejected the new peer address", {{"error", refused->message}});
         }
       });
 }
@@ -132,7 +132,7 @@ void NodeProcess::State::on_signal() {
       std::_Exit(130);  // asked twice: at once
     }
   });
-  log_info("asked to end");
+  log_info("shutting down");
   stop_joining = true;
   ask(StatusRequest{}, Instant::max(), {}, [this](const Answer& answer) {
     if (std::get<StatusReport>(answer.outcome).role == RoleName::leader) {
@@ -170,7 +170,7 @@ void NodeProcess::State::end(int code) {
       events->flush_and_stop(std::chrono::steady_clock::now() + drain_time);
       news->finish();
       if (!way_back) {
-        log_info(exit_code == 0 ? "ended" : "ended with exit code " + std::to_string(exit_code));
+        log_info("stopped", {{"exit_code", static_cast<std::uint64_t>(exit_code)}});
       }
       loop.stop();
     });

@@ -1,9 +1,9 @@
 #include "cmd/node/process.hpp"
 
 #include "cmd/cli/machine.hpp"
+#include "cmd/log/log.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/founding.hpp"
-#include "cmd/node/log.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/process_state.hpp"
 #include "core/event/line.hpp"
@@ -34,21 +34,26 @@ News::Patience patience_of(const NodeOptions& options) {
   return patience;
 }
 
-std::string beginning_of(bool founds, bool joins) {
-  return founds  ? "held no node, so it founded the new cluster "
-         : joins ? "held no node, so it joins cluster "
-                 : "holds this member of cluster ";
+std::string start_mode(bool bootstraps, bool joins) {
+  return bootstraps ? "bootstrap" : joins ? "join" : "restart";
 }
 
-// A disk that is not mounted leaves an empty directory, so `past` tells what was in it.
-std::string start_sentence(const NodeOptions& options,
-                           const Identity& identity,
-                           const std::string& past) {
-  return "started graftd " GRAFTD_VERSION " in " + options.data_directory + ", which " + past +
-         identity.cluster.text + "; incarnation " + std::to_string(identity.incarnation.value) +
-         (options.certs.empty() ? ", HTTP on " : ", HTTPS on ") + to_string(options.http_listen) +
-         ", peers on " + to_string(options.raft_advertised) +
-         (options.loopback_only ? "; other machines need -certs or -insecure here" : "");
+// An unmounted disk leaves an empty directory, so `mode` shows whether the node found its data.
+void log_node_start(const NodeOptions& options, const Identity& identity, const std::string& mode) {
+  log_info(
+      "started graftd",
+      {{"version", GRAFTD_VERSION},
+       {"mode", mode},
+       {"data_dir", options.data_directory},
+       {"cluster", identity.cluster.text},
+       {"incarnation", std::to_string(identity.incarnation.value)},
+       {"client_address", to_string(options.http_listen)},
+       {"peer_address", to_string(options.raft_advertised)},
+       {"tls", options.certs.empty() ? "false" : "true"},
+       {"hint",
+        options.loopback_only
+            ? "listening on loopback only; use -certs or -insecure to accept remote connections"
+            : ""}});
 }
 
 Instant instant_now() {
@@ -117,7 +122,7 @@ void NodeProcess::State::start(OpenedStore opened) {
   peers->set_configuration(followed);
   peers->learn_addresses(followed);
   removal_watch.emplace(loop, identity, [this](const std::string& sentence) {
-    log_error(sentence);
+    log_error("this node was removed from the cluster", {{"detail", sentence}});
     end(0);
   });
   removal_watch->follow(replica->contacts());
@@ -142,8 +147,7 @@ void NodeProcess::State::start(OpenedStore opened) {
   }
   service.tell_ready();
   const bool is_new = identity.starts.size() <= 1;
-  log_info(start_sentence(
-      options, identity, beginning_of(is_new && founded, is_new && opened.must_join)));
+  log_node_start(options, identity, start_mode(is_new && founded, is_new && opened.must_join));
 }
 
 NodeHttpOutlets NodeProcess::State::http_outlets() {
@@ -236,10 +240,9 @@ PeerCallbacks NodeProcess::State::peer_callbacks() {
       .on_fault =
           [this](EventBody body) {
             if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
-              log_warning("a fault was ordered, and begins: " + begin->kind + " (" + begin->id +
-                          "); `graftd chaos status` tells more");
+              log_warning("fault injected", {{"kind", begin->kind}, {"id", begin->id}});
             } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
-              log_warning("the fault has ended: " + end->kind + " (" + end->id + ")");
+              log_warning("fault ended", {{"kind", end->kind}, {"id", end->id}});
             }
             replica_loop->take(Report{std::move(body)});
           },
@@ -252,7 +255,8 @@ PeerCallbacks NodeProcess::State::peer_callbacks() {
       .on_superseded =
           [this](const std::string& why) {
             if (!ending) {
-              log_error(why + "; so it ends");
+              log_error("exiting because another process has replaced this member",
+                        {{"error", why}});
               end(node_exit_refused);
             }
           },
@@ -267,7 +271,7 @@ void NodeProcess::State::on_link(const NodeId& peer, PeerLinkState link, const s
       replica_loop->take(PeerLink{.peer = peer, .up = link == PeerLinkState::up});
       return;
     case PeerLinkState::refused:
-      log_lasting_warning("link with " + peer.text + " refused: " + why);
+      log_lasting_warning("peer connection rejected", {{"peer", peer.text}, {"error", why}});
       [[fallthrough]];
     case PeerLinkState::unreachable:
       replica_loop->take(Report{
@@ -359,8 +363,8 @@ void NodeProcess::State::join_in_background(bool must_join) {
     asio::post(loop, [this, must_join, result = std::move(result)] {
       if (const auto* joined = std::get_if<Joined>(&result)) {
         if (must_join) {
-          log_info("member of cluster " + identity.cluster.text + ", joined through " +
-                   to_string(joined->through));
+          log_info("joined cluster",
+                   {{"cluster", identity.cluster.text}, {"via", to_string(joined->through)}});
         }
         return;
       }
@@ -369,13 +373,14 @@ void NodeProcess::State::join_in_background(bool must_join) {
         return;
       }
       if (must_join || failure.refused) {
-        log_error(failure.sentence);
+        log_error("cannot join cluster", {{"error", failure.sentence}});
         never_joined = must_join && failure.refused;
         end(failure.refused ? node_exit_refused : 3);
         return;
       }
       if (!failure.elsewhere) {  // that has been told
-        log_warning(failure.sentence + "; going on with the configuration on the disk");
+        log_warning("cannot join cluster; continuing with the stored membership",
+                    {{"error", failure.sentence}});
       }
       announce_own_address();
     });

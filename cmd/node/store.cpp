@@ -1,9 +1,9 @@
 #include "cmd/node/store.hpp"
 
 #include "cmd/cli/machine.hpp"
+#include "cmd/log/log.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/founding.hpp"
-#include "cmd/node/log.hpp"
 #include "cmd/node/membership.hpp"
 #include "cmd/node/process.hpp"
 #include "cmd/subcommands.hpp"
@@ -75,9 +75,8 @@ OpenedStore found_cluster(const NodeOptions& options, DataDirectory& directory) 
     directory.create_empty(founder_mark);
   }
   if (const std::size_t majority = majority_of(options.peers); majority > 1) {
-    log_info("founds the cluster of -peers, which takes reads and writes when " +
-             std::to_string(majority) + " of " + std::to_string(options.peers.size()) +
-             " nodes vote in it");
+    log_info("bootstrapping cluster from -peers",
+             {{"quorum", std::to_string(majority) + "/" + std::to_string(options.peers.size())}});
   }
   const DirectoryId id = random_directory_id();
   const Member self{.role = MemberRole::voter,
@@ -92,7 +91,7 @@ OpenedStore found_cluster(const NodeOptions& options, DataDirectory& directory) 
 }
 
 ClusterContact contact_cluster(const NodeOptions& options) {
-  log_info("looking for a node of the cluster at " + names_of(options.join));
+  log_info("looking for a cluster to join", {{"addresses", names_of(options.join)}});
   auto found = find_cluster(options.join, options.join_timeout, never);
   if (const auto* failure = std::get_if<JoinFailure>(&found)) {
     throw CannotRun(failure->refused ? node_exit_refused : 3, failure->sentence);
@@ -128,11 +127,13 @@ OpenedStore found_or_return(NodeOptions options, DataDirectory& directory) {
     if (options.join.empty()) {
       continue;  // anybody can call
     }
-    log_warning(directory.path() + " is empty, but " + call.caller.text + " of cluster " +
-                call.cluster.text + " calls " + options.id.text + " as a member");
+    log_warning("data directory is empty, but a peer lists this node as a member",
+                {{"data_dir", directory.path()},
+                 {"peer", call.caller.text},
+                 {"cluster", call.cluster.text}});
     ClusterContact contact = contact_cluster(options);
     if (contact.members.contains(options.id)) {
-      log_warning(options.id.text + " founds no cluster and goes back there");
+      log_warning("rejoining the existing cluster instead of bootstrapping");
       return prepare_to_join(options, directory, std::move(contact));
     }
   }
@@ -146,9 +147,8 @@ bool was_forced(DataDirectory& directory) {
   if (!directory.holds(forced_mark)) {
     return false;
   }
-  log_warning(
-      "-force-new-cluster was carried out at an earlier start and is ignored now; remove it (to do "
-      "it again, start once without it)");
+  log_warning("ignoring -force-new-cluster because it was already applied",
+              {{"hint", "remove the flag; to apply it again, first start once without it"}});
   return true;
 }
 
@@ -173,14 +173,16 @@ OpenedStore go_on_alone(const NodeOptions& options, DataDirectory& directory) {
                         "without -force-new-cluster");
   }
   log_warning(
-      "-force-new-cluster: " + options.id.text + " leaves cluster " + old.text +
-      " and goes on alone as cluster " + fresh.text + ", with the log up to entry " +
-      std::to_string(kept->index.value) + " of term " + std::to_string(kept->term.value) +
-      ". What the other members acknowledged after that is lost, and what was under way when the "
-      "quorum was lost may be there now though nobody was told. They cannot talk to this cluster: "
-      "delete their directories and start them with -join " +
-      to_string(options.http_advertised) +
-      ". Start this node without -force-new-cluster from now on");
+      "forced a new single-member cluster; later writes are lost, and unacknowledged writes may "
+      "have been applied",
+      {{"previous_cluster", old.text},
+       {"cluster", fresh.text},
+       {"last_index", kept->index.value},
+       {"last_term", kept->term.value},
+       {"hint",
+        "delete the other members' data directories and start them with -join " +
+            to_string(options.http_advertised) +
+            "; start this node without -force-new-cluster from now on"}});
   directory.create_empty(forced_mark);
   directory.remove(founder_mark);  // the others may call for ever, and it was said to go on
   return opened;
@@ -237,7 +239,7 @@ std::function<void()> end_gathering_in(DataDirectory& directory) {
     try {
       directory.remove(gathering_mark);
     } catch (const StoreError& error) {
-      log_warning(error.what());
+      log_warning("cannot remove marker file", {{"error", error.what()}});
     }
   };
 }

@@ -1,6 +1,7 @@
 #include "cmd/vizor/certs.hpp"
 
 #include "cmd/cli/arguments.hpp"
+#include "cmd/log/log.hpp"
 #include "net/tls/certificates.hpp"
 
 #include <CLI/CLI.hpp>
@@ -17,12 +18,12 @@ void take_credentials(const CredentialWords& words,
                       bool tolerates_plain,
                       viz::VizorOptions& options) {
   if (!words.certs.empty()) {
-    options.certificates =
-        std::make_shared<Certificates>(CertificatesOptions{.folder = words.certs,
-                                                           .serves = true,
-                                                           .tolerates_plain = tolerates_plain,
-                                                           .tell = options.say,
-                                                           .warn = options.say});
+    options.certificates = std::make_shared<Certificates>(
+        CertificatesOptions{.folder = words.certs,
+                            .serves = true,
+                            .tolerates_plain = tolerates_plain,
+                            .tell = detail_logger(LogLevel::info, "TLS certificate status"),
+                            .warn = detail_logger(LogLevel::warn, "TLS certificate problem")});
   }
   if (options.beats) {
     options.beats->certificates = options.certificates;

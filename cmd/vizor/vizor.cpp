@@ -5,6 +5,7 @@
 #include "cmd/cli/loopback.hpp"
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
+#include "cmd/log/log.hpp"
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/certs.hpp"
 #include "cmd/vizor/engine_socket.hpp"
@@ -66,6 +67,7 @@ struct Words {
   bool allow_chaos = false;
   std::string nodes;
   std::string compare;
+  std::string log_format = "text";
   CredentialWords credentials;
 };
 
@@ -125,6 +127,10 @@ void declare(CLI::App& app, Words& words) {
                  "with -allow-chaos: the nodes that the web UI may control (default: your own "
                  "local nodes whose -vizor flag points to this vizor)")
       ->type_name("HOST:PORT,...");
+  app.add_option("--log-format",
+                 words.log_format,
+                 "format of the log on standard error: text or json (default text)")
+      ->type_name("text|json");
   declare_credentials(app, words.credentials);
 }
 
@@ -267,9 +273,8 @@ void read_chaos(const Words& words, VizorCommand& command) {
 int serve(const VizorCommand& command) {
   viz::VizorOptions options = command.options;
   options.files_max = raise_open_files();
-  options.say = [](const std::string& sentence) {
-    std::cerr << "graftd vizor: " << sentence << std::endl;
-  };
+  start_log("vizor", LogLevel::info, command.log_format);
+  options.say = detail_logger(LogLevel::info, "notice");
   take_credentials(command.credentials, command.insecure, options);
   // A record is large, and kept by the server in another form.
   std::string recorded = read_recorded(command.replay);
@@ -330,6 +335,8 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
   require_certs_for("-nodes", words.nodes, words.credentials.certs);
   command.credentials = words.credentials;
   command.insecure = words.insecure;
+  command.log_format = parse_choice<LogFormat>(
+      "-log-format", words.log_format, {{"text", LogFormat::text}, {"json", LogFormat::json}});
   read_store(words, command);
   read_compare(words, command);
   check_assets(words.assets);

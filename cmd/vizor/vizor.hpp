@@ -2,6 +2,7 @@
 
 #include "cmd/cli/arguments.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/log/log_line.hpp"
 #include "viz/server/server.hpp"
 
 #include <string>
@@ -18,6 +19,7 @@ struct VizorCommand {
   std::string compare;
   CredentialWords credentials{};
   bool insecure = false;  // with certificates: it takes plain connections too
+  LogFormat log_format = LogFormat::text;
 };
 
 // The words after `graftd vizor`. Throws BadUsage.

@@ -25,11 +25,11 @@ std::string_view Raft::flaw_of(const Message& message) const {
   const bool leads_too = std::holds_alternative<AppendRequest>(message.body) ||
                          std::holds_alternative<InstallRequest>(message.body);
   if (leads_too && leads()) {
-    return "it comes from another leader of our own term";
+    return "the sender claims to be leader in our term";
   }
   const auto* reply = std::get_if<AppendReply>(&message.body);
   if (reply != nullptr && leads() && reply->accepted && reply->match > log_.last_index()) {
-    return "it acknowledges entries that there are not";
+    return "acknowledges entries that do not exist";
   }
   // A read would take it for its own.
   const auto* notice = std::get_if<WriteInProgress>(&message.body);
@@ -37,7 +37,7 @@ std::string_view Raft::flaw_of(const Message& message) const {
                               : notice != nullptr ? notice->round
                                                   : 0;
   if (leads() && round > leader_role().round) {
-    return "it answers a question that was not asked";
+    return "acknowledges a heartbeat round that was never sent";
   }
   return "";
 }
@@ -61,7 +61,7 @@ bool Raft::refuse_far_term(Turn& turn, const Received& received) {
   if (can_be && told <= middle) {
     return false;
   }
-  refuse(turn, received.message, "its term is far ahead of all that there can have been");
+  refuse(turn, received.message, "implausibly high term");
   if (can_be) {
     adopt_term(turn, {std::max(own + step, middle)}, "message");
   }
@@ -78,9 +78,10 @@ void Raft::refuse(Turn& turn, const Message& message, std::string_view flaw) {
     recorder_.record(turn,
                      event::LogLine{.level = "error",
                                     .module = "raft",
-                                    .message = "a message was dropped: " + std::string(flaw),
+                                    .message = "dropped an invalid Raft message",
                                     .details = {{"from", message.from.text},
-                                                {"kind", std::string(kind_of(message.body))}}});
+                                                {"kind", std::string(kind_of(message.body))},
+                                                {"reason", std::string(flaw)}}});
   }
 }
 

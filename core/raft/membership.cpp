@@ -208,14 +208,13 @@ void Raft::look_for_dead(Turn& turn) {
     if (!std::exchange(progress.silence_told, true)) {
       recorder_.record(
           turn,
-          event::LogLine{.level = "error",
-                         .module = "raft",
-                         .message = id.text +
-                                    " has not answered for long and still counts as a "
-                                    "voter; start it, or remove it with `graftd client "
-                                    "members remove " +
-                                    id.text + "`",
-                         .details = {}});
+          event::LogLine{
+              .level = "error",
+              .module = "raft",
+              .message = "unresponsive voter still counts toward the quorum",
+              .details = {
+                  {"member", id.text},
+                  {"hint", "start it, or run `graftd client members remove " + id.text + "`"}}});
     }
     if (!drops || change_refusal() || transferring()) {
       continue;

@@ -173,12 +173,13 @@ void Raft::on_append_request(Turn& turn, const Message& message, const AppendReq
   if (!chain_is_whole(request)) {
     recorder_.record(
         turn,
-        event::LogLine{.level = "error",
-                       .module = "raft",
-                       .message =
-                           "entries that do not continue this log were dropped; if this goes on, "
-                           "start this node again, and it takes what the leader has",
-                       .details = {{"from", message.from.text}}});
+        event::LogLine{
+            .level = "error",
+            .module = "raft",
+            .message = "dropped entries that do not continue the log",
+            .details = {
+                {"from", message.from.text},
+                {"hint", "if this persists, restart this node to fetch the leader's log"}}});
     return;
   }
   // What nobody can read would stop each server that has it at each start.
@@ -321,7 +322,7 @@ void Raft::on_append_reply(Turn& turn, const Message& message, const AppendReply
     distrust(turn,
              message.from,
              {.start = reply.forgot, .admitted = term()},
-             "another server remembers more of it than it does");
+             "a peer knows of a later start of this member");
   }
   if (reply.accepted) {
     ensure(reply.match <= log_.last_index(), "nobody has entries of this term that we lack");
@@ -333,7 +334,7 @@ void Raft::on_append_reply(Turn& turn, const Message& message, const AppendReply
       distrust(turn,
                message.from,
                {.start = {message.id.incarnation.value - 1}, .denies = true},
-               "it lacks entries that it had acknowledged");
+               "acknowledged entries are missing");
     }
     const Position agreeing = log_.last_agreeing(reply.hint_index, reply.hint_term);
     if (progress->rejected(reply.match, agreeing.index, reply.round)) {

@@ -38,8 +38,12 @@ bool is_needed(const KnownStarts& starts, const Configuration& committed, const 
 // The largest there can be has no later one, and no server has been started then.
 bool may_be_a_start(Incarnation start) { return start.next() > start; }
 
-event::LogLine error(std::string message) {
-  return {.level = "error", .module = "raft", .message = std::move(message), .details = {}};
+event::LogLine error(std::string message,
+                     std::vector<std::pair<std::string, std::string>> details) {
+  return {.level = "error",
+          .module = "raft",
+          .message = std::move(message),
+          .details = std::move(details)};
 }
 
 }  // namespace
@@ -111,10 +115,7 @@ void Raft::meet(Turn& turn, const Introduction& peer) {
   }
   const KnownStart* known = known_start(peer.id, peer.directory);
   if (known != nullptr && !knows(peer.starts, known->last) && !is_void(peer.id, known->last)) {
-    distrust(turn,
-             peer.id,
-             {.start = known->last},
-             "it does not know its own last start, so its data directory is an older copy");
+    distrust(turn, peer.id, {.start = known->last}, "its data directory is an older copy");
     return;
   }
   const bool is_whole = known != nullptr && knows(peer.starts, known->last);
@@ -175,10 +176,8 @@ void Raft::learn_own_loss(Turn& turn, const NodeId& from, Incarnation start) {
   forgot_ = start;
   recorder_.record(
       turn,
-      error("this data directory is an older copy: " + from.text + " remembers a start of " +
-            self_.text +
-            " that it does not know. What was promised since is forgotten, so it does not vote "
-            "until the cluster has taken it back as a learner"));
+      error("data directory is an older copy; not voting until readmitted as a learner",
+            {{"reported_by", from.text}}));
   if (leads()) {
     become_follower(turn, "forgot");
   }
@@ -200,10 +199,8 @@ bool Raft::overrules(Turn& turn, const NodeId& leader, const AppendRequest& requ
   if (is_of_another_history && !std::exchange(overruled_, true)) {
     recorder_.record(
         turn,
-        error("the log of " + leader.text + ", who leads, is not what was confirmed up to entry " +
-              std::to_string(commit_.value) +
-              ": a majority without this server has forgotten that, as after a machine was put "
-              "back to an earlier moment"));
+        error("leader's log conflicts with committed entries; a majority was rolled back",
+              {{"leader", leader.text}, {"commit_index", std::to_string(commit_.value)}}));
   }
   return is_of_another_history;
 }
@@ -223,16 +220,18 @@ void Raft::distrust(Turn& turn, const NodeId& peer, Forgotten what, std::string_
   }
   forgotten = what;
   forgotten.directory = member->directory;
+  std::vector<std::pair<std::string, std::string>> details = {{"member", peer.text},
+                                                              {"reason", std::string(why)}};
+  if (!majority_remembers()) {
+    details.emplace_back("hint",
+                         "no quorum with intact data remains, so writes are unavailable. A current "
+                         "leader has all committed entries: stop all nodes, start that one with "
+                         "-force-new-cluster, and the others with empty directories and -join");
+  }
   recorder_.record(
       turn,
-      error(peer.text + " has forgotten what it promised: " + std::string(why) +
-            ". Its votes and acknowledgements do not count until it has caught up as a learner" +
-            (majority_remembers()
-                 ? ""
-                 : "; but no majority is left that remembers everything, so nothing can be "
-                   "written. A server that leads has all that was confirmed: stop all servers, "
-                   "start that one with -force-new-cluster, and the others with empty directories "
-                   "and -join")));
+      error("member has lost data; excluded from quorums until it catches up as a learner",
+            std::move(details)));
   if (leads()) {
     if (const auto found = leader_role().peers.find(peer); found != leader_role().peers.end()) {
       found->second.distrust();

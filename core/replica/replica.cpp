@@ -157,11 +157,10 @@ void Replica::State::tell_wrong_clock(Turn& turn, const Message& message) {
   on_report(turn,
             event::LogLine{.level = "error",
                            .module = "raft",
-                           .message = "the clock of " + message.from.text + " is " +
-                                      std::to_string(ahead / 1'000'000) +
-                                      " s ahead of this one, so the order of events between the "
-                                      "two is not known; set both by NTP",
-                           .details = {}});
+                           .message = "peer clock is ahead; events may be misordered",
+                           .details = {{"peer", message.from.text},
+                                       {"ahead", std::to_string(ahead / 1'000'000) + "s"},
+                                       {"hint", "synchronize both clocks with NTP"}}});
 }
 
 void Replica::State::on_peer_link(Turn& turn, const PeerLink& link) {

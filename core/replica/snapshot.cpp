@@ -167,12 +167,12 @@ void Replica::State::take_part(Turn& turn, InstallRequest&& request) {
     sound = digest == request.head->digest && sound;
   }
   if (!sound) {
-    recorder.record(turn,
-                    event::LogLine{.level = "error",
-                                   .module = "snap",
-                                   .message = "a state that was sent is not what it should be; "
-                                              "asking for it again",
-                                   .details = {{"from", incoming->from.text}}});
+    recorder.record(
+        turn,
+        event::LogLine{.level = "error",
+                       .module = "snap",
+                       .message = "received snapshot failed verification; requesting it again",
+                       .details = {{"from", incoming->from.text}}});
     raft.answer_install(turn, incoming->from, {.transfer = request.transfer, .part = 0});
     incoming.reset();
     return;

@@ -351,7 +351,7 @@ void PeerAcceptor::set_configuration(const Configuration& next) {
       link.mapped()->close();
       handlers_.on_down(peer,
                         configuration_.contains(peer) ? "another server has taken its name"
-                                                      : "it is a member no longer");
+                                                      : "no longer a member");
     }
   }
 }

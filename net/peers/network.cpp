@@ -100,7 +100,7 @@ void PeerNetwork::State::let_go_of_members() {
     if (!link.empty()) {
       leaving[peer] = link.mapped();
       link.mapped()->finish();
-      dialled_broke(peer, "it is a member no longer");
+      dialled_broke(peer, "no longer a member");
     }
   }
 }

@@ -128,8 +128,7 @@ void OutboundLink::after(Duration delay, void (*then)(OutboundLink&)) {
 void OutboundLink::dial() {
   stop_attempt();
   state_ = State::dialling;
-  after(limits_.connect_timeout,
-        [](OutboundLink& link) { link.fail("no connection within the time allowed"); });
+  after(limits_.connect_timeout, [](OutboundLink& link) { link.fail("connection timeout"); });
   resolve();
 }
 
@@ -203,8 +202,7 @@ void OutboundLink::greet() {
   encode_greeting(handlers_.greeting(), frames);
   finish_frame(frames, start);
   stream_->write(frames);
-  after(limits_.greeting_timeout,
-        [](OutboundLink& link) { link.fail("the greeting was not answered in time"); });
+  after(limits_.greeting_timeout, [](OutboundLink& link) { link.fail("peer handshake timeout"); });
 }
 
 void OutboundLink::took_frame(std::string_view payload) {

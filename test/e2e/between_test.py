@@ -53,7 +53,7 @@ class Between(unittest.TestCase):
                 node.process.send_signal(signal.SIGHUP)
                 wait_until("a new log", lambda: os.path.exists(node.log_path("err")))
                 self.assertEqual(node.terminate(), 0)
-                self.assertIn("asked to end", node.errors())
+                self.assertIn("shutting down", node.errors())
 
     def test_SIGHUP_does_not_end_vizor(self):
         with tempfile.TemporaryDirectory() as directory, Vizor(directory) as vizor:

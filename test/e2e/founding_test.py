@@ -168,7 +168,7 @@ class Alone(unittest.TestCase):
                 node.start()
             for _ in range(2):
                 self.assertEqual(founder.process.wait(15), 4)
-                self.assertIn("has taken writes; what was written there stays in", founder.errors())
+                self.assertIn("the new cluster has accepted writes", founder.errors())
                 founder.start()
             self.assertEqual(founder.process.wait(15), 4)
             founder.start("-force-new-cluster")

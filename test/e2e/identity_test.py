@@ -84,7 +84,7 @@ class OldCopies(unittest.TestCase):
             shutil.rmtree(node.directory)
             shutil.move(kept, node.directory)
             node.start()
-            wait_until("told by the leader", lambda: "has forgotten" in leader.errors())
+            wait_until("told by the leader", lambda: "member has lost data" in leader.errors())
             cluster.wait_voters(3)
             wait_until("caught up",
                        lambda: node.get("after4", "local").status == 200)
@@ -126,8 +126,8 @@ class OldCopies(unittest.TestCase):
             wait_until("a leader of both", lambda: (away.status() or {}).get("leader"))
             self.assertEqual(away.put("other", "1").status, 200)
             leader.process.send_signal(signal.SIGCONT)
-            wait_until("begun anew", lambda: "begins anew" in leader.errors())
-            self.assertIn("is not what was confirmed up to entry", leader.errors())
+            wait_until("begun anew", lambda: "moved diverged data aside" in leader.errors())
+            self.assertIn("log conflicts with committed entries", leader.errors())
             cluster.wait_voters(3)
             wait_until("caught up", lambda: leader.status() and
                        leader.get("other", "local").status == 200)
@@ -209,7 +209,7 @@ class Names(unittest.TestCase):
             wait_until("refused", lambda: "is already running with another copy" in left.errors())
             self.assertEqual(leader.put("a", "1").status, 200)  # with the vote of `moved`
             self.assertEqual(moved.get("a").status, 200)
-            self.assertNotIn("has forgotten", leader.errors())
+            self.assertNotIn("member has lost data", leader.errors())
 
             # Now it is all that is left of that member, and knows nothing of the move.
             left.kill()
@@ -232,7 +232,7 @@ class Founders(unittest.TestCase):
             founder.start()
             wait_until("the old cluster's key", lambda: founder.status() and
                        founder.get("a").status == 200)
-            self.assertIn("founds no cluster and goes back there", founder.errors())
+            self.assertIn("rejoining the existing cluster", founder.errors())
             cluster.wait_voters(3)
 
     def test_the_same_peers_on_every_node_found_one_cluster(self):
@@ -280,7 +280,7 @@ class Founders(unittest.TestCase):
             node.start("-force-new-cluster")
             cluster.wait_leader()
             self.assertEqual(node.status()["cluster"], forced)
-            self.assertIn("is ignored now; remove it", node.errors())
+            self.assertIn("ignoring -force-new-cluster", node.errors())
 
 
 if __name__ == "__main__":

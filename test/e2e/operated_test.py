@@ -42,7 +42,7 @@ class Operated(unittest.TestCase):
         self.assertEqual(self.node.status()["id"], "node0")
         wait_until("events where the environment wants them",
                    lambda: os.path.getsize(self.node.log_path("out")) > 0)
-        wait_until("a line", lambda: "leads in term" in self.node.errors())
+        wait_until("a line", lambda: "elected leader" in self.node.errors())
         lines = [json.loads(line) for line in self.node.errors().splitlines()]
         self.assertEqual({line["node"] for line in lines}, {"node0"})
 
@@ -101,8 +101,8 @@ class Operated(unittest.TestCase):
         self.assertEqual(self.node.terminate(), 0)
         self.node.start()
         self.assertEqual(self.node.errors().count("letter.txt"), 1)
-        self.assertEqual(self.node.errors().count("which held no node, so it founded"), 1)
-        wait_until("its return", lambda: "which holds this member of" in self.node.errors())
+        self.assertEqual(self.node.errors().count("mode=bootstrap"), 1)
+        wait_until("its return", lambda: "mode=restart" in self.node.errors())
 
     def test_systemd_hears_when_it_serves_and_when_it_ends(self):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
@@ -126,7 +126,7 @@ class Operated(unittest.TestCase):
             facts = os.fstat(errors.fileno())
         self.start_with(JOURNAL_STREAM=f"{facts.st_dev}:{facts.st_ino}")
         self.cluster.wait_leader()
-        wait_until("a line", lambda: "leads in term" in self.node.errors())
+        wait_until("a line", lambda: "elected leader" in self.node.errors())
         for line in self.node.errors().splitlines():
             self.assertRegex(line, r"^<[3467]>node0 \w+: ")
 

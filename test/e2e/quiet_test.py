@@ -21,7 +21,7 @@ class Quiet(unittest.TestCase):
             leader = cluster.wait_leader()
             for node in cluster.nodes:
                 wait_until("all that the start has to tell", lambda node=node:
-                           "the voters are node0, node1 and node2" in node.errors())
+                           "voters=node0,node1,node2" in node.errors())
             before = {node: len(lines(node)) for node in cluster.nodes}
             told = cluster.client("bench", "-rate", "1000", "-duration", f"{SECONDS}s",
                                   "-o", "json")
@@ -41,17 +41,17 @@ class Quiet(unittest.TestCase):
             first.kill()
             second = cluster.wait_leader()
             told = second.errors
-            wait_until("the loss", lambda: f"{first.id} is lost: " in told())
-            self.assertRegex(told(), rf"info: {second.id} leads in term \d+: {first.id} was not "
-                                     r"heard any more, and \w+ and \w+ voted for it\n")
+            wait_until("the loss", lambda: f"lost connection to peer peer={first.id} " in told())
+            self.assertRegex(told(), r"info: elected leader term=\d+ votes=2/3 voted_by=\w+,\w+ "
+                                     rf"reason=election previous_leader={first.id}\n")
             first.start()
-            wait_until("the return", lambda: f"{first.id} is back after " in told())
-            wait_until("who leads", lambda: f"{second.id} leads in term " in first.errors())
+            wait_until("the return", lambda: f"reachable again peer={first.id} " in told())
+            wait_until("who leads", lambda: f"following leader leader={second.id} " in first.errors())
             self.assertEqual(cluster.client("members", "remove", first.id).returncode, 0)
-            wait_until("the removal", lambda: f"{first.id} was removed; the voters are " in told())
+            wait_until("the removal", lambda: f"member removed member={first.id} voters=" in told())
             self.assertEqual(second.terminate(), 0)
-            self.assertRegex(told(), rf"{second.id} leads no more: it handed over to node\d\n")
-            self.assertRegex(told(), r"info: ended\n$")
+            self.assertRegex(told(), r"stepped down as leader reason=transfer successor=node\d\n")
+            self.assertRegex(told(), r"info: stopped exit_code=0\n$")
 
 
 if __name__ == "__main__":

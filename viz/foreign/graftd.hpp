@@ -5,8 +5,8 @@
 
 namespace graftd::viz::foreign {
 
-// What a node of graftd writes for people (cmd/news/news.cpp): "node1 leads in term 3: node0 was
-// not heard any more, and node1 and node2 voted for it".
-void read_graftd(const Line& line, Names& names, Told& told);
+// Adds the facts in one line of a node's log to `told`. Lines are recognized by their constant
+// message (docs/reference/log-messages.md); other lines add nothing.
+void read_graftd(Line& line, Names& names, Told& told);
 
 }  // namespace graftd::viz::foreign

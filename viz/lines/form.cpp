@@ -59,7 +59,7 @@ void split_fields(std::string_view text, Line& line) {
   line.message = text.ends_with(':') ? text.substr(0, text.size() - 1) : text;
 }
 
-// "node0 warning: node1 is lost: ..."
+// "node0 warning: lost connection to peer peer=node1 error=..."
 bool read_graftd_text(std::string_view text, Line& line) {
   constexpr std::array<std::string_view, 5> levels = {
       "trace: ", "debug: ", "info: ", "warning: ", "error: "};
@@ -76,7 +76,12 @@ bool read_graftd_text(std::string_view text, Line& line) {
   line.form = Form::graftd;
   line.speaker = text.substr(0, blank);
   line.level = level->substr(0, level->size() - 2);
-  line.message = behind.substr(level->size());
+  const std::string_view body = behind.substr(level->size());
+  // A message contains no '=', so the word before the first one is the key of the first field.
+  const std::size_t equals = body.find('=');
+  const std::size_t gap = equals == nowhere ? nowhere : body.rfind(' ', equals);
+  const bool has_fields = gap != nowhere && read_pairs(body.substr(gap + 1), line.fields);
+  line.message = has_fields ? body.substr(0, gap) : body;
   return true;
 }
 

@@ -18,7 +18,7 @@ enum class Form : std::uint8_t {
   etcd_json,   // zap: level, ts, msg
   etcd_text,   // capnslog: "2026-12-18 21:18:06.912345 W | rafthttp: ..."
   raft_text,   // "raft2026/12/18 21:18:09 INFO: ..."
-  graftd,      // "2026-12-20T11:38:52.123 node0 info: ...", or time, level, node and msg
+  graftd,      // "2026-12-20T11:38:52.123Z node0 info: ...", or time, level, node and msg
   hclog_json,  // @level, @message, @timestamp
   hclog_text,  // "2024-01-02T03:04:05.678Z [INFO]  agent.server.raft: ..."
   bare,        // only the message is left

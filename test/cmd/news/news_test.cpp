@@ -65,7 +65,9 @@ struct Teller {
   std::optional<Instant> writing_since;
   std::optional<News::HeldBack> held;
   std::vector<std::string> lines;
-  News news{{"node0"}, {}, [this](LogLevel, const std::string& line) { lines.push_back(line); }};
+  News news{{"node0"}, {}, [this](LogLevel, const LogMessage& message) {
+              lines.push_back(format_message(message));
+            }};
 };
 
 event::RoleChange role(std::string_view from,
@@ -93,25 +95,26 @@ event::ConfigurationChange committed(std::uint64_t index, Configuration configur
 TEST_CASE("who leads is told with the reason") {
   Teller node;
   node.happens(event::LeaderSeen{.leader = {"node1"}}, 4);
-  CHECK(node.told() == "node1 leads in term 4: this node follows it\n");
+  CHECK(node.told() == "following leader leader=node1 term=4\n");
   node.happens(role("follower", "pre-candidate", "election-timeout"), 4);
   node.happens(role("pre-candidate", "candidate", "pre-vote-won"), 5);
   node.happens(role("candidate", "leader", "election-won", {{"node0"}, {"node2"}}), 5);
   CHECK(node.told() ==
-        "node0 leads in term 5: node1 was not heard any more, and node0 and node2 voted for it\n");
+        "elected leader term=5 votes=2/3 voted_by=node0,node2 reason=election "
+        "previous_leader=node1\n");
   node.happens(role("leader", "follower", "quorum-lost"), 5);
-  CHECK(node.told().starts_with("node0 leads no more: it heard no majority of the voters"));
+  CHECK(node.told().starts_with("stepped down as leader reason=quorum-lost"));
 }
 
 TEST_CASE("leadership that is handed over is no loss") {
   Teller node;
   node.happens(event::Transfer{.to = {"node2"}, .phase = "started"});
   node.happens(role("leader", "follower", "message"));
-  CHECK(node.told() == "node0 leads no more: it handed over to node2\n");
+  CHECK(node.told() == "stepped down as leader reason=transfer successor=node2\n");
   node.happens(event::Transfer{.to = {"node2"}, .phase = "started"});
   node.happens(event::Transfer{.to = {"node2"}, .phase = "aborted"});
   node.happens(role("leader", "follower", "message"));
-  CHECK(node.told() == "node0 leads no more: another server has begun a newer term\n");
+  CHECK(node.told() == "stepped down as leader reason=higher-term\n");
 }
 
 TEST_CASE("a cluster without a leader is told once a minute, with who is missing") {
@@ -123,32 +126,31 @@ TEST_CASE("a cluster without a leader is told once a minute, with who is missing
   node.news.take_link({"node1"}, PeerLinkState::down, "reset", node.now());
   node.pass(10s, 5000);
   const std::string told = node.told();
-  CHECK(told.find("node1 is lost: reset\n") != std::string::npos);
-  CHECK(told.find("no leader for 3.0 s, so nothing can be written through this node: 2 of 3 voters "
-                  "are needed, and "
-                  "node1 and node2 cannot be reached from here\n") != std::string::npos);
+  CHECK(told.find("lost connection to peer peer=node1 error=reset\n") != std::string::npos);
+  CHECK(told.find("no leader; writes are unavailable on this node duration=3.0s quorum=2/3 "
+                  "unreachable=node1,node2\n") != std::string::npos);
   node.pass(10min, 5000);
   CHECK(node.lines.size() == 10);
   node.told();
   node.happens(event::LeaderSeen{.leader = {"node2"}}, 9);
   CHECK(node.told() ==
-        "node2 leads in term 9: node1 led before; this node had heard no leader for 10 min\n");
+        "following leader leader=node2 term=9 previous_leader=node1 leaderless_for=10m\n");
 }
 
 TEST_CASE("members that come, vote, move and go") {
   Teller node;
   node.happens(committed(4, configuration_of({"node0", "node1", "node2"}, {"node3"})));
   CHECK(node.told() ==
-        "node3 was added at node3:12000 as a learner; the voters are node0, node1 "
-        "and node2\n");
+        "member added member=node3 address=node3:12000 role=learner voters=node0,node1,node2\n");
   node.happens(committed(5, configuration_of({"node0", "node1", "node2", "node3"})));
-  CHECK(node.told() == "node3 was promoted; the voters are node0, node1, node2 and node3\n");
+  CHECK(node.told() == "member promoted member=node3 voters=node0,node1,node2,node3\n");
   Configuration moved = configuration_of({"node0", "node1", "node2", "node3"});
   moved.members[{"node3"}].raft_address = "10.0.0.3:12000";
   node.happens(committed(6, moved));
-  CHECK(node.told().starts_with("node3 has moved from node3:12000 to 10.0.0.3:12000; "));
+  CHECK(node.told().starts_with(
+      "member address changed member=node3 address=10.0.0.3:12000 previous_address=node3:12000 "));
   node.happens(committed(7, configuration_of({"node0"})));
-  CHECK(node.told().find("node3 was removed; the only voter is node0\n") != std::string::npos);
+  CHECK(node.told().find("member removed member=node3 voters=node0\n") != std::string::npos);
   node.happens(committed(8, configuration_of({"node0"})));
   CHECK(node.told().empty());
 }
@@ -163,7 +165,7 @@ TEST_CASE("what the log tells of earlier days is no news") {
   };
   CHECK(told_by({3}) == "");
   CHECK(told_by({0}) ==
-        "node0 was added at node0:12000 as a voter; the voters are node0, node1 and node2\n");
+        "member added member=node0 address=node0:12000 role=voter voters=node0,node1,node2\n");
 }
 
 TEST_CASE("a peer is lost after a second, and back after so long") {
@@ -177,9 +179,9 @@ TEST_CASE("a peer is lost after a second, and back after so long") {
   CHECK(node.told().empty());
   node.news.take_link({"node1"}, PeerLinkState::down, "reset", node.now());
   node.pass(30s);
-  CHECK(node.told() == "node1 is lost: reset\n");
+  CHECK(node.told() == "lost connection to peer peer=node1 error=reset\n");
   node.news.take_link({"node1"}, PeerLinkState::up, "", node.now());
-  CHECK(node.told() == "node1 is back after 30.0 s\n");
+  CHECK(node.told() == "peer is reachable again peer=node1 after=30.0s\n");
 }
 
 TEST_CASE("a peer that is lost again is told at once, and the third time in a minute not at all") {
@@ -193,12 +195,19 @@ TEST_CASE("a peer that is lost again is told at once, and the third time in a mi
     node.pass(5s);
     return node.told();
   };
-  CHECK(lose_for(3s) == "node1 is lost: reset\nnode1 is back after 3.0 s\n");
-  CHECK(lose_for(4s) == "node1 is lost again: reset\nnode1 is back again after 4.0 s\n");
+  CHECK(lose_for(3s) ==
+        "lost connection to peer peer=node1 error=reset\npeer is reachable again peer=node1 "
+        "after=3.0s\n");
+  CHECK(lose_for(4s) ==
+        "lost connection to peer peer=node1 error=reset flapping=true\npeer is reachable again "
+        "peer=node1 after=4.0s flapping=true\n");
   CHECK(lose_for(3s).empty());
   node.pass(60s);
-  CHECK(node.told() == "node1 is back again after 3.0 s, 52 s ago (1 left out before it)\n");
-  CHECK(lose_for(3s) == "node1 is lost: reset\nnode1 is back after 3.0 s\n");
+  CHECK(node.told() ==
+        "peer is reachable again peer=node1 after=3.0s flapping=true delayed=52s suppressed=1\n");
+  CHECK(lose_for(3s) ==
+        "lost connection to peer peer=node1 error=reset\npeer is reachable again peer=node1 "
+        "after=3.0s\n");
 }
 
 TEST_CASE("a leader tells who is connected and says nothing, and when that is over") {
@@ -213,12 +222,10 @@ TEST_CASE("a leader tells who is connected and says nothing, and when that is ov
   node.pass(1s);
   CHECK(node.told().empty());
   node.pass(30s);
-  CHECK(node.told() ==
-        "node2 is lost: it is connected, but has been silent for 2.6 s; does its process hang, "
-        "or does the network lose what it says?\n");
+  CHECK(node.told() == "peer is connected but not responding peer=node2 silent_for=2.6s\n");
   node.members[1].reachable = true;
   node.pass(1s);
-  CHECK(node.told() == "node2 is back after 31.6 s\n");
+  CHECK(node.told() == "peer is reachable again peer=node2 after=31.6s\n");
 }
 
 TEST_CASE("silence is no news to who leads no more, and ends with the connection") {
@@ -227,14 +234,14 @@ TEST_CASE("silence is no news to who leads no more, and ends with the connection
   node.news.take_link({"node2"}, PeerLinkState::up, "", node.now());
   node.members.push_back({.id = {"node2"}, .member = {}});
   node.pass(5s);
-  CHECK(node.told().starts_with("node2 is lost: it is connected"));
+  CHECK(node.told().starts_with("peer is connected but not responding peer=node2"));
   node.members.clear();
   node.pass(5s);
   CHECK(node.told().empty());
   node.members.push_back({.id = {"node2"}, .member = {}});
   node.news.take_link({"node2"}, PeerLinkState::down, "reset", node.now());
   node.pass(5s);
-  CHECK(node.told() == "node2 is lost: reset\n");
+  CHECK(node.told() == "lost connection to peer peer=node2 error=reset\n");
 }
 
 TEST_CASE("a stranger who is refused takes nobody's place") {
@@ -246,7 +253,7 @@ TEST_CASE("a stranger who is refused takes nobody's place") {
   CHECK(node.told().empty());
   node.news.take_link({"node1"}, PeerLinkState::down, "reset", node.now());
   node.pass(3s);
-  CHECK(node.told() == "node1 is lost: reset\n");
+  CHECK(node.told() == "lost connection to peer peer=node1 error=reset\n");
 }
 
 TEST_CASE("who joins was connected before it was a member") {
@@ -270,11 +277,11 @@ TEST_CASE("a slow disk is told with its measure, once a minute") {
     node.pass(1s);
   }
   REQUIRE(node.lines.size() == 4 + 2);  // and two peers that were never there
-  CHECK(node.told().find("60 writes of the log took longer than 250 ms, the slowest 812 ms;") !=
+  CHECK(node.told().find("slow disk writes count=60 threshold=250ms slowest=812ms ") !=
         std::string::npos);
   node.writing_since = node.now();
   node.pass(5s);
-  CHECK(node.told().find("the disk has not answered for 1.0 s") != std::string::npos);
+  CHECK(node.told().find("disk write is stalled duration=1.0s") != std::string::npos);
 }
 
 TEST_CASE("a vizor that is not there is told once, and when it comes") {
@@ -286,11 +293,11 @@ TEST_CASE("a vizor that is not there is told once, and when it comes") {
   node.held->lasts = 10s;
   node.pass(10min);
   CHECK(node.told() ==
-        "its events do not arrive: vizor: cannot reach 127.0.0.1:8090; it goes on without, and "
-        "sends the latest when they are taken\n");
+        "cannot deliver events; buffering the most recent error=\"vizor: cannot reach "
+        "127.0.0.1:8090\"\n");
   node.held.reset();
   node.pass(10s);
-  CHECK(node.told() == "its events arrive again\n");
+  CHECK(node.told() == "event delivery resumed\n");
 }
 
 TEST_CASE("a write that waited for space says nothing of the disk's speed") {
@@ -300,5 +307,5 @@ TEST_CASE("a write that waited for space says nothing of the disk's speed") {
   node.news.take_write(20s);
   node.pass(2s);
   CHECK(node.lines.size() == 2);
-  CHECK(node.told().find("has room again, 5 MiB") != std::string::npos);
+  CHECK(node.told().find("disk space recovered free=5MiB") != std::string::npos);
 }

@@ -14,10 +14,11 @@ using Lines = std::vector<std::string>;
 
 struct Told {
   Lines lines;
-  Pace pace{[this](LogLevel, const std::string& sentence) { lines.push_back(sentence); }};
+  Pace pace{
+      [this](LogLevel, const LogMessage& message) { lines.push_back(format_message(message)); }};
 
   void tell(const std::string& topic, const std::string& sentence, int second) {
-    pace.tell(topic, LogLevel::info, sentence, at(second));
+    pace.tell(topic, LogLevel::info, LogMessage{sentence}, at(second));
   }
 
   static Instant at(int second) { return Instant(std::chrono::seconds(1000 + second)); }
@@ -33,7 +34,7 @@ TEST_CASE("the same is said once a minute, and a last time when it is still so")
   }
   CHECK(told.lines == Lines{"it burns"});
   told.pace.look(Told::at(60));
-  CHECK(told.lines == Lines{"it burns", "it burns (57 left out before it)"});
+  CHECK(told.lines == Lines{"it burns", "it burns suppressed=57"});
   told.pace.look(Told::at(300));
   CHECK(told.lines.size() == 2);
 }
@@ -49,7 +50,7 @@ TEST_CASE("of what changes all the time a few changes are told at once, and how 
   told.pace.look(Told::at(59));
   CHECK(told.lines.size() == Pace::sentences_max + 1);
   told.pace.look(Told::at(60));
-  CHECK(told.lines.back() == "15, 45 s ago (5 left out before it)");
+  CHECK(told.lines.back() == "15 delayed=45s suppressed=5");
 }
 
 TEST_CASE("at the end nothing is held back") {
@@ -59,7 +60,7 @@ TEST_CASE("at the end nothing is held back") {
   }
   told.pace.finish();
   CHECK(told.lines.size() == Pace::sentences_max + 1);
-  CHECK(told.lines.back() == "11 (1 left out before it)");
+  CHECK(told.lines.back() == "11 suppressed=1");
 }
 
 TEST_CASE("what was spoken of longest ago is forgotten first") {

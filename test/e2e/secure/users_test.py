@@ -109,12 +109,12 @@ class Users(unittest.TestCase):
             self.assertEqual(request(node.http_port, "GET", "/v1/status").status, 400)
             self.assertEqual(node.ask("DELETE", "/v1/users/admin").status, 409)
             node.terminate()
-            for line in (r"allowed admin from 127.0.0.1:\d+: created user admin with admin; enabled authentication",
-                         r'refused till from .*: till may not write "bank"',
-                         r"refused a stranger from .*: POST /v1/login: invalid user name or password",
-                         r"refused a stranger from .*: a connection",
-                         r"refused a stranger from .*: a request: cross-origin request",
-                         r"allowed admin .*: removed token " + token.split(".")[0]):
+            for line in (r'allowed who=admin from=127.0.0.1:\d+ what="created user admin with admin; enabled authentication',
+                         r'denied who=till from=.* why="till may not write \\"bank\\"',
+                         r'denied from=\S+ what="POST /v1/login" why="invalid user name or password',
+                         r'denied from=\S+ what="a connection',
+                         r'denied from=\S+ what="a request" why="cross-origin request',
+                         r'allowed who=admin .* what="removed token ' + token.split(".")[0]):
                 self.assertRegex(node.errors(), line)
             self.assertNotIn("scrypt", pathlib.Path(node.log_path("out")).read_text())
             events = map(json.loads, pathlib.Path(node.log_path("out")).read_text().splitlines())

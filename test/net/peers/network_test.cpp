@@ -207,7 +207,7 @@ TEST_CASE("a configuration may change from within a message") {
   a.send(name(1), 1);
   a.send(name(1), 2);
   REQUIRE(run_until(loop, [&] { return b.received.size() == 2; }));
-  REQUIRE(run_until(loop, [&] { return b.told("node0 down: it is a member no longer"); }));
+  REQUIRE(run_until(loop, [&] { return b.told("node0 down: no longer a member"); }));
 }
 
 TEST_CASE("a removed member is sent what was queued, then let go") {
@@ -331,7 +331,7 @@ TEST_CASE("M17: a break of the only stream that a peer sends on tells of its dea
     a->send(name(1), 1);
     REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
     moved->network.set_configuration(configuration_of({moved.get()}));
-    CHECK(moved->told("node0 down: it is a member no longer"));
+    CHECK(moved->told("node0 down: no longer a member"));
   }
   SUBCASE("it was never heard of") { deaths = 0; }
   a.reset();

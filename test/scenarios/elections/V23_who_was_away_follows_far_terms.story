@@ -14,7 +14,7 @@ n0 t2 follower becomes pre-candidate: election-timeout, last 3@2
 > n0>n2 t2 pre-vote? last 3@2
 n2 t4503603922338792 refuses n0 a pre-vote in term 3: stale-term
 > n2>n0 t4503603922338792 pre-vote refused
-n0 t2 error: a message was dropped: its term is far ahead of all that there can have been
+n0 t2 error: dropped an invalid Raft message reason=implausibly high term
 n0 t4503599627370496 term 2 to 4503599627370496: message
 n0 t4503599627370496 persisted term 4503599627370496 vote none
 n0 t4503599627370496 pre-candidate becomes follower: message, last 3@2

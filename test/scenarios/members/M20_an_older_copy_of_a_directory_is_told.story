@@ -20,8 +20,8 @@ n1 t2 election timer
 n1 t2 follower becomes pre-candidate: election-timeout, last 2@2
 n1 t2 election timer
 n1 t2 election timer
-n1 t2 error: n2 has forgotten what it promised: it does not know its own last start, so its data directory is an older copy. Its votes and acknowledgements do not count until it has caught up as a learner
-n2 t1 error: this data directory is an older copy: n1 remembers a start of n2 that it does not know. What was promised since is forgotten, so it does not vote until the cluster has taken it back as a learner
+n1 t2 error: member has lost data; excluded from quorums until it catches up as a learner member=n2 reason=its data directory is an older copy
+n2 t1 error: data directory is an older copy; not voting until readmitted as a learner reported_by=n1
 > n1>n2 t2 pre-vote? last 2@2
 n2 t2 term 1 to 2: message
 n2 t2 persisted term 2 vote none

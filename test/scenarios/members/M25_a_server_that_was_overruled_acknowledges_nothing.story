@@ -38,5 +38,5 @@ n0 t3 leader becomes follower: message, last 3@2
 n0 t3 leader is n1
 > n0>n1 t3 accepted to 2
 > n1>n0 t3 append after 2@2 [3@3 noop] [4@3 put b=2] commit 4
-n0 t3 error: the log of n1, who leads, is not what was confirmed up to entry 3: a majority without this server has forgotten that, as after a machine was put back to an earlier moment
+n0 t3 error: leader's log conflicts with committed entries; a majority was rolled back leader=n1 commit_index=3
 n0: follower t3, log 1 2 2, commit 3, vote none

@@ -18,7 +18,7 @@ status n0
 > n1>n0 t2 accepted to 2
 > n0>n1 t2 heartbeat after 2@2 commit 2
 > n1>n0 t2 accepted to 2
-n0 t2 error: n2 has not answered for long and still counts as a voter; start it, or remove it with `graftd client members remove n2`
+n0 t2 error: unresponsive voter still counts toward the quorum member=n2 hint=start it, or run `graftd client members remove n2`
 > n0>n1 t2 heartbeat after 2@2 commit 2
 > n1>n0 t2 accepted to 2
 n0: leader t2, log 1 2, commit 2, vote n0

@@ -28,7 +28,15 @@ std::string describe_body(const event::NodeStart& it) {
          describe(it.restored_tip);
 }
 
-std::string describe_body(const event::LogLine& it) { return it.level + ": " + it.message; }
+std::string describe_body(const event::LogLine& it) {
+  std::string text = it.level + ": " + it.message;
+  for (const auto& [key, value] : it.details) {
+    if (key != "from" && key != "kind") {  // the scenario shows the offending message itself
+      text += " " + key + "=" + value;
+    }
+  }
+  return text;
+}
 
 std::string describe_body(const event::TimerFire& it) {
   return it.timer == "heartbeat" ? "" : std::string(it.timer) + " timer";

@@ -47,7 +47,7 @@ void Links::look_at(Node& own, Node& peer, bool is_cut, Link& link) {
   } else if (!link.up && !is_cut) {
     dial(own, peer, link);
   } else if (!link.up && cut_for > connect_timeout) {
-    tell_trouble(own, peer, "no connection within the time allowed", link);
+    tell_trouble(own, peer, "connection timeout", link);
   }
 }
 

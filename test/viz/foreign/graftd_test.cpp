@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
 using namespace graftd::test;
@@ -14,39 +15,68 @@ namespace {
 struct Told {
   const char* at;
   const char* level;
-  const char* sentence;
+  const char* message;
+  std::vector<std::pair<std::string, std::string>> fields{};
 };
 
 const std::vector<Told> node2 = {
     {"33.272",
      "info",
-     "started graftd 0.1.0 in d2: cluster 01MA, incarnation 17, HTTP on :1, peers"},
-    {"33.331", "info", "node0 leads in term 2: this node follows it"},
-    {"33.431", "info", "node1 was added at :2 as a voter; the voters are node0, node1 and node2"},
-    {"35.582", "info", "node1 leads in term 3: node0 led before"},
-    {"37.300", "warning", "node0 is lost: 127.0.0.1:26110: Connection refused"},
-    {"38.676", "info", "node0 is back after 3.1 s"},
-    {"42.324", "warning", "node1 is lost: 127.0.0.1:26111: Connection refused"},
+     "started graftd",
+     {{"version", "0.1.0"}, {"mode", "restart"}, {"data_dir", "d2"}, {"cluster", "01MA"}}},
+    {"33.331", "info", "following leader", {{"leader", "node0"}, {"term", "2"}}},
+    {"33.431",
+     "info",
+     "member added",
+     {{"member", "node1"}, {"address", ":2"}, {"role", "voter"}, {"voters", "node0,node1,node2"}}},
+    {"35.582",
+     "info",
+     "following leader",
+     {{"leader", "node1"}, {"term", "3"}, {"previous_leader", "node0"}}},
+    {"37.300",
+     "warning",
+     "lost connection to peer",
+     {{"peer", "node0"}, {"error", "127.0.0.1:26110: Connection refused"}}},
+    {"38.676", "info", "peer is reachable again", {{"peer", "node0"}, {"after", "3.1s"}}},
+    {"42.324",
+     "warning",
+     "lost connection to peer",
+     {{"peer", "node1"}, {"error", "127.0.0.1:26111: Connection refused"}}},
     {"44.327",
      "warning",
-     "no leader for 3.0 s, so nothing can be written through this node: 2 of 3 voters are needed, "
-     "and node0 and node1 cannot be reached from here"},
-    {"46.220", "info", "node1 is back after 5.0 s"},
-    {"46.223", "info", "node0 is back after 5.0 s (1 left out before it)"},
+     "no leader; writes are unavailable on this node",
+     {{"duration", "3.0s"}, {"quorum", "2/3"}, {"unreachable", "node0,node1"}}},
+    {"46.220", "info", "peer is reachable again", {{"peer", "node1"}, {"after", "5.0s"}}},
+    {"46.223",
+     "info",
+     "peer is reachable again",
+     {{"peer", "node0"}, {"after", "5.0s"}, {"suppressed", "1"}}},
     {"46.236",
      "info",
-     "node2 leads in term 4: node1 was not heard any more, and node1 and node2 voted for it; there "
-     "was no leader for 4.9 s"},
-    {"49.175", "info", "asked to end"},
-    {"49.182", "info", "node2 leads no more: it handed over to node0"},
-    {"49.184", "info", "node0 leads in term 5: node2 led before"},
-    {"50.187", "info", "ended"}};
+     "elected leader",
+     {{"term", "4"},
+      {"votes", "2/3"},
+      {"voted_by", "node1,node2"},
+      {"reason", "election"},
+      {"previous_leader", "node1"},
+      {"leaderless_for", "4.9s"}}},
+    {"49.175", "info", "shutting down", {}},
+    {"49.182", "info", "stepped down as leader", {{"reason", "transfer"}, {"successor", "node0"}}},
+    {"49.184",
+     "info",
+     "following leader",
+     {{"leader", "node0"}, {"term", "5"}, {"previous_leader", "node2"}}},
+    {"50.187", "info", "stopped", {{"exit_code", "0"}}}};
 
 std::string as_text(const std::vector<Told>& lines) {
   std::string log;
   for (const Told& line : lines) {
-    log += std::string("2026-12-20T19:56:") + line.at + " node2 " + line.level + ": " +
-           line.sentence + "\n";
+    log +=
+        std::string("2026-12-20T19:56:") + line.at + "Z node2 " + line.level + ": " + line.message;
+    for (const auto& [key, value] : line.fields) {
+      log += " " + key + "=" + (value.find(' ') == std::string::npos ? value : "\"" + value + "\"");
+    }
+    log += "\n";
   }
   return log;
 }
@@ -55,7 +85,12 @@ std::string as_json(const std::vector<Told>& lines) {
   std::string log;
   for (const Told& line : lines) {
     log += std::string(R"({"time":"2026-12-20T19:56:)") + line.at + R"(Z","level":")" + line.level +
-           R"(","node":"node2","msg":")" + line.sentence + "\"}\n";
+           R"(","node":"node2","msg":")" + line.message + "\"";
+    for (const auto& [key, value] : line.fields) {
+      const bool is_number = key == "term" || key == "exit_code" || key == "suppressed";
+      log += ",\"" + key + "\":" + (is_number ? value : "\"" + value + "\"");
+    }
+    log += "}\n";
   }
   return log;
 }
@@ -82,15 +117,14 @@ TEST_CASE("with -log-format json it is the same") {
 
 TEST_CASE("a log of graftd tells who founded the cluster, and no duration that it does not know") {
   const std::string log =
-      "2026-12-21T12:28:16.679 node0 info: founds the cluster of -peers, which takes reads and "
-      "writes when 2 of 3 nodes vote in it\n"
-      "2026-12-21T12:28:16.701 node0 info: started graftd 0.1.0 in d0: cluster 01MA, incarnation "
-      "17, HTTP on 127.0.0.1:27100, peers on 127.0.0.1:27200\n"
-      "2026-12-21T12:28:16.710 node0 info: node0 leads in term 2: no server led, and node0 voted "
-      "for it\n"
-      "2026-12-21T12:28:39.182 node0 info: node1 leads in term 3: node0 led before\n"
-      "2026-12-21T12:28:49.246 node0 info: node0 leads in term 4: node1 was not heard any more, "
-      "and node0 and node2 voted for it\n";
+      "2026-12-21T12:28:16.679Z node0 info: bootstrapping cluster from -peers quorum=2/3\n"
+      "2026-12-21T12:28:16.701Z node0 info: started graftd version=0.1.0 mode=bootstrap\n"
+      "2026-12-21T12:28:16.710Z node0 info: elected leader term=2 votes=1/1 voted_by=node0 "
+      "reason=election\n"
+      "2026-12-21T12:28:39.182Z node0 info: following leader leader=node1 term=3 "
+      "previous_leader=node0\n"
+      "2026-12-21T12:28:49.246Z node0 info: elected leader term=4 votes=2/3 voted_by=node0,node2 "
+      "reason=election previous_leader=node1\n";
   const ReadLogs read = read_logs({{"node0.err", log}});
   REQUIRE(read.story.incidents.size() == 3);
   CHECK(to_text(read.story.incidents.back().head) == "node0 bootstrapped the cluster.");

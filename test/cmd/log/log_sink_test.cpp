@@ -1,4 +1,4 @@
-#include "cmd/node/log_sink.hpp"
+#include "cmd/log/log_sink.hpp"
 
 #include <doctest/doctest.h>
 
@@ -32,11 +32,15 @@ struct Pipe {
   std::array<int, 2> ends{};
 };
 
+std::string sample_drop_notice(std::uint64_t count) {
+  return "dropped " + std::to_string(count) + " lines\n";
+}
+
 }  // namespace
 
 TEST_CASE("R9 a log line that nobody reads holds up nobody, and is counted") {
   const Pipe pipe;
-  LogSink sink(pipe.ends[1]);
+  LogSink sink(pipe.ends[1], sample_drop_notice);
   sink.take("first\n");
   CHECK(pipe.read() == "first\n");
   // More than any pipe holds: with a sink that waits this test would never end.
@@ -47,15 +51,15 @@ TEST_CASE("R9 a log line that nobody reads holds up nobody, and is counted") {
   }
   sink.take("again\n");
   const std::string text = pipe.read();
-  CHECK(text.find("log lines were dropped\nagain\n") != std::string::npos);
-  CHECK(text.find("graftd: nobody read here") == 0);
+  CHECK(text.find(" lines\nagain\n") != std::string::npos);
+  CHECK(text.find("dropped ") == 0);
   sink.take("and on\n");
   CHECK(pipe.read() == "and on\n");
 }
 
 TEST_CASE("a log line that is too long for a pipe is cut") {
   const Pipe pipe;
-  LogSink sink(pipe.ends[1]);
+  LogSink sink(pipe.ends[1], sample_drop_notice);
   sink.take(std::string(100'000, 'x') + "\n");
   const std::string text = pipe.read();
   CHECK(text.size() == 4096);

@@ -1,7 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <string>
 #include <string_view>
+#include <utility>
 
 namespace graftd {
 
@@ -10,7 +13,11 @@ namespace graftd {
 // node (reliability catalogue, R9).
 class LogSink {
  public:
-  explicit LogSink(int descriptor) : descriptor_(descriptor) {}
+  // Returns the line that reports `count` dropped lines, including its line break.
+  using DropNotice = std::function<std::string(std::uint64_t count)>;
+
+  LogSink(int descriptor, DropNotice drop_notice)
+      : descriptor_(descriptor), drop_notice_(std::move(drop_notice)) {}
 
   // With its line break. One that is too long is cut.
   void take(std::string_view line);
@@ -19,6 +26,7 @@ class LogSink {
   bool write(std::string_view line) const;
 
   int descriptor_;
+  DropNotice drop_notice_;
   std::uint64_t dropped_ = 0;
 };
 

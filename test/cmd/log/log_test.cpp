@@ -1,4 +1,4 @@
-#include "cmd/node/log.hpp"
+#include "cmd/log/log.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cmd/node/log_sink.hpp"
+#include "cmd/log/log_sink.hpp"
 
 #include <climits>
 
@@ -17,8 +17,7 @@ constexpr std::size_t line_bytes_max = PIPE_BUF;
 void LogSink::take(std::string_view whole) {
   std::string line(whole.substr(0, line_bytes_max));
   line.back() = '\n';
-  if (dropped_ > 0 && write("graftd: nobody read here for a while; " + std::to_string(dropped_) +
-                            " log lines were dropped\n")) {
+  if (dropped_ > 0 && write(drop_notice_(dropped_))) {
     dropped_ = 0;
   }
   if (dropped_ > 0 || !write(line)) {

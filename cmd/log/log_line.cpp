@@ -1,7 +1,8 @@
-#include "cmd/news/log_line.hpp"
+#include "cmd/log/log_line.hpp"
 
 #include "core/json_text.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <ctime>
@@ -15,11 +16,11 @@ constexpr std::array<const char*, 5> level_names = {"trace", "debug", "info", "w
 // Of syslog(3), as sd-daemon(3) has them.
 constexpr std::array<const char*, 5> priorities = {"<7>", "<7>", "<6>", "<4>", "<3>"};
 
-// "2026-12-20T11:38:52.123"
-std::string time_text(std::chrono::system_clock::time_point at, bool utc) {
+// "2026-12-20T11:38:52.123Z"
+std::string time_text(std::chrono::system_clock::time_point at) {
   const std::time_t seconds = std::chrono::system_clock::to_time_t(at);
   std::tm calendar{};
-  utc ? gmtime_r(&seconds, &calendar) : localtime_r(&seconds, &calendar);
+  gmtime_r(&seconds, &calendar);
   std::array<char, 32> text{};
   const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &calendar);
   const auto since_1970 =
@@ -29,19 +30,46 @@ std::string time_text(std::chrono::system_clock::time_point at, bool utc) {
                 milliseconds.size(),
                 ".%03u",
                 static_cast<unsigned>(since_1970.count() % 1000));
-  return std::string(text.data(), size) + milliseconds.data();
+  return std::string(text.data(), size) + milliseconds.data() + "Z";
 }
 
 std::string json_text(const LogEntry& entry) {
-  std::string line = "{\"time\":\"" + time_text(entry.at, true) + "Z\",\"level\":\"" +
+  std::string line = "{\"time\":\"" + time_text(entry.at) + "\",\"level\":\"" +
                      level_names.at(static_cast<std::size_t>(entry.level)) + "\",\"node\":";
   append_json_string(line, entry.node);
-  line += ",\"msg\":";
-  append_json_string(line, entry.sentence);
+  line += ',';
+  line += entry.body;
   return line + "}";
 }
 
+// A leading bracket is quoted because some logfmt readers take it for the start of a list.
+bool needs_logfmt_quotes(const std::string& value) {
+  return value.starts_with('[') || std::any_of(value.begin(), value.end(), [](char c) {
+           return c <= ' ' || c > '~' || c == '"' || c == '=' || c == '\\';
+         });
+}
+
 }  // namespace
+
+std::string format_message(const LogMessage& message, LogFormat format) {
+  const bool is_json = format == LogFormat::json;
+  std::string body = is_json ? std::string("\"msg\":") : message.text;
+  if (is_json) {
+    append_json_string(body, message.text);
+  }
+  for (const LogField& field : message.fields) {
+    if (field.value.empty()) {
+      continue;
+    }
+    body += is_json ? ",\"" + field.key + "\":" : " " + field.key + "=";
+    if (is_json ? !field.is_number : needs_logfmt_quotes(field.value)) {
+      append_json_string(body, field.value);
+    } else {
+      body += field.value;
+    }
+  }
+  return body;
+}
 
 std::string log_line(const LogShape& shape, const LogEntry& entry) {
   const auto level = static_cast<std::size_t>(entry.level);
@@ -49,9 +77,9 @@ std::string log_line(const LogShape& shape, const LogEntry& entry) {
   if (shape.format == LogFormat::json) {
     line += json_text(entry);
   } else {
-    line += shape.journal ? "" : time_text(entry.at, false) + " ";
+    line += shape.journal ? "" : time_text(entry.at) + " ";
     line += std::string(entry.node) + " " + level_names.at(level) + ": ";
-    line += entry.sentence;
+    line += entry.body;
   }
   return line + "\n";
 }
