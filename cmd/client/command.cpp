@@ -3,10 +3,11 @@
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/output.hpp"
 
+#include <array>
 #include <cerrno>
 #include <iostream>
-#include <spawn.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <system_error>
 #include <unistd.h>
@@ -44,36 +45,67 @@ std::vector<std::string> environment_with(const Variables& variables) {
   return all;
 }
 
+// Returns 0 if the other side closed the socket without sending a number.
+int receive_number(int socket) {
+  int number = 0;
+  while (::recv(socket, &number, sizeof number, MSG_WAITALL) < 0 && errno == EINTR) {
+  }
+  return number;
+}
+
+void send_number(int socket, int number) { ::send(socket, &number, sizeof number, MSG_NOSIGNAL); }
+
+// Runs in the child. Waits for the parent's permission, and sends errno if the exec fails.
+[[noreturn]] void exec_when_released(int socket, int input, char** arguments, char** environment) {
+  if (receive_number(socket) != 0) {
+    if (input < 0 || ::dup2(input, STDIN_FILENO) >= 0) {
+      ::execvpe(arguments[0], arguments, environment);
+    }
+    send_number(socket, errno);
+  }
+  ::_exit(exit_not_found);
+}
+
+pid_t report_failure(const Start& start, int error) {
+  std::cerr << "graftd client: cannot run " << start.words.front() << ": " << why(error) << "\n";
+  return -1;
+}
+
 }  // namespace
 
 pid_t start_program(const Start& start) {
-  std::vector<std::string> arguments = start.words;
-  std::vector<std::string> environment = environment_with(start.variables);
-  posix_spawn_file_actions_t actions;
-  posix_spawnattr_t attributes;
-  ::posix_spawn_file_actions_init(&actions);
-  ::posix_spawnattr_init(&attributes);
-  if (start.input >= 0) {
-    ::posix_spawn_file_actions_adddup2(&actions, start.input, STDIN_FILENO);
+  std::vector<std::string> words = start.words;
+  std::vector<std::string> variables = environment_with(start.variables);
+  std::vector<char*> arguments = pointers_to(words);
+  std::vector<char*> environment = pointers_to(variables);
+  std::array<int, 2> sockets{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
+    return report_failure(start, errno);
   }
-  if (start.own_group) {
-    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-    ::posix_spawnattr_setpgroup(&attributes, 0);
+  const auto [parent_end, child_end] = sockets;
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::close(parent_end);
+    exec_when_released(child_end, start.input, arguments.data(), environment.data());
   }
-  pid_t child = -1;
-  const int error = ::posix_spawnp(&child,
-                                   arguments.front().c_str(),
-                                   &actions,
-                                   &attributes,
-                                   pointers_to(arguments).data(),
-                                   pointers_to(environment).data());
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) {
-    std::cerr << "graftd client: cannot run " << start.words.front() << ": " << why(error) << "\n";
-    return -1;
+  int error = child < 0 ? errno : 0;
+  ::close(child_end);
+  if (child > 0) {
+    if (start.own_group) {
+      ::setpgid(child, child);
+    }
+    if (start.before_exec) {
+      start.before_exec(child);
+    }
+    send_number(parent_end, 1);
+    error = receive_number(parent_end);
   }
-  return child;
+  ::close(parent_end);
+  if (child > 0 && error != 0) {
+    while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
+    }
+  }
+  return error == 0 ? child : report_failure(start, error);
 }
 
 int exit_code_of(int status) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <sys/types.h>
 #include <utility>
@@ -21,6 +22,8 @@ struct Start {
   Variables variables;
   int input = -1;          // what it reads; -1: what this process does
   bool own_group = false;  // of processes, so that all that it starts can be ended with it
+  // Called in the parent while the child exists but has not run the program yet. Must not throw.
+  std::function<void(pid_t child)> before_exec{};
 };
 
 // Starts a program, found as the shell does. -1 if that cannot be, which is told.

@@ -78,21 +78,28 @@ GuardedProgram::GuardedProgram(const std::vector<std::string>& words,
   }
   limits_ = new (page) Limits;
   prolong(ends);
-  program_ = start_program({.words = words, .variables = variables, .own_group = own_group_});
+  // The watchdog starts first, because this process may be stopped at any moment.
+  int error = 0;
+  const auto start_guard = [&](pid_t child) {
+    // The header that has pidfd_open() is for C alone in glibc 2.36.
+    handle_ = static_cast<int>(::syscall(SYS_pidfd_open, child, 0));
+    guard_ = handle_ < 0 ? -1 : ::fork();
+    if (guard_ == 0) {
+      guard(handle_, own_group_ ? -child : child, *limits_);
+    }
+    if (guard_ < 0) {
+      error = errno;
+      ::kill(child, SIGKILL);
+    }
+  };
+  program_ = start_program({.words = words,
+                            .variables = variables,
+                            .own_group = own_group_,
+                            .before_exec = start_guard});
   if (program_ < 0) {
     exit_code_ = exit_not_found;
-    return;
-  }
-  // The header that has pidfd_open() is for C alone in glibc 2.36.
-  handle_ = static_cast<int>(::syscall(SYS_pidfd_open, program_, 0));
-  guard_ = handle_ < 0 ? -1 : ::fork();
-  if (guard_ == 0) {
-    guard(handle_, own_group_ ? -program_ : program_, *limits_);
-  }
-  if (guard_ < 0) {
-    const int error = errno;
-    send(SIGKILL);
-    throw std::runtime_error("cannot start the watchdog process, so the program was killed: " +
+  } else if (error != 0) {
+    throw std::runtime_error("cannot start the watchdog process, so the program did not run: " +
                              std::generic_category().message(error));
   }
 }

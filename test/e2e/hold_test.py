@@ -1,6 +1,7 @@
 """Locks and elections by leases, while nodes and holders are killed, stopped and cut off."""
 
 import os
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -45,6 +46,19 @@ class File:
         begin = time.monotonic()
         wait_until("another winner", lambda: fences(self.path)[-1] > fence, 3 * TTL_S)
         return time.monotonic() - begin
+
+
+class Watchdog(unittest.TestCase):
+    @unittest.skipUnless(shutil.which("strace"), "strace is not installed")
+    def test_the_watchdog_exists_before_the_program_runs(self):
+        """Otherwise a client that is stopped in between leaves its program running without the lock."""
+        delay = ["strace", "-o", os.devnull, "-e", "inject=pidfd_open:delay_enter=300000"]
+        with Cluster(1) as cluster:
+            done = subprocess.run(
+                [*delay, graftd(), "client", "-endpoints", cluster.start().endpoints(), "lock", "job", "--",
+                 "sh", "-c", "cat /proc/$PPID/task/$PPID/children"],
+                stdin=subprocess.DEVNULL, capture_output=True, env=clean_environment(), timeout=20, check=True)
+        self.assertEqual(len(done.stdout.split()), 2)
 
 
 @serial

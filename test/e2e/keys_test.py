@@ -137,7 +137,7 @@ class Keys(unittest.TestCase):
         refused = client("put", "-if-absent", "a", "2")
         self.assertEqual(refused.returncode, 1)
         self.assertIn(b"nothing was written", refused.stderr)
-        revision = json.loads(client("-o", "json", "get", "-prefix", "a").stdout)["revision"]
+        revision = json.loads(client("-o", "json", "get", "-prefix", "a").stdout)["mod_revision"]
         self.assertEqual(client("put", "-if-revision", str(revision), "a", "3").returncode, 0)
         self.assertEqual(client("del", "-if-revision", str(revision), "a").returncode, 1)
         self.assertEqual(client("get", "a").stdout, b"3\n")

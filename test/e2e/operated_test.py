@@ -47,7 +47,7 @@ class Operated(unittest.TestCase):
         self.assertEqual({line["node"] for line in lines}, {"node0"})
 
     def test_what_is_wrong_in_the_file_is_told_with_its_line(self):
-        for line, sentence in (("hartbeat = 1s", 'no setting "hartbeat"; did you mean heartbeat?'),
+        for line, sentence in (("hartbeat = 1s", 'unknown setting "hartbeat"; did you mean heartbeat?'),
                                ("heartbeat = 5", '-heartbeat: "5" has no unit')):
             run = run_graftd("node", "-config", self.settings(line))
             self.assertEqual(run.returncode, 2)

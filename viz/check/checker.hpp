@@ -123,8 +123,8 @@ class Checker {
   std::uint64_t events_ = 0;
 };
 
-// A list with an object for each property; docs/reference/invariants.md describes it. Empty as long as
-// there was no event to check.
+// A list with an object for each property; docs/reference/invariants.md describes it. Empty as long
+// as there was no event to check.
 std::string checks_json(const Checker& checker, std::uint64_t upto);
 // The same as a table for people.
 std::string checks_table(const Checker& checker);

@@ -19,8 +19,8 @@ std::string source_of(const Figures& figures);
 std::string summary_of(const Logs& logs);
 // Which rules of Raft such logs can show to be broken, and how often that was looked at.
 std::string checks_of(const Logs& logs);
-// The same for programs, as vizor tells its own checks (docs/reference/invariants.md). An empty list
-// when nothing was looked at.
+// The same for programs, as vizor tells its own checks (docs/reference/invariants.md). An empty
+// list when nothing was looked at.
 std::string checks_json(const Logs& logs);
 
 // "2026-12-18T21:17:37.350Z"

@@ -115,7 +115,7 @@ TEST_CASE("peers are names, addresses or networks, and may be several") {
     CHECK(contains(shell.out, peer));
   }
   CHECK(shell({"delay", "1s", "-to", "node7"}) == 5);
-  CHECK(contains(shell.err, "node7 has no address"));
+  CHECK(contains(shell.err, "cannot resolve node7"));
 }
 
 TEST_CASE("the device is that of the route to the peer") {
@@ -301,7 +301,7 @@ TEST_CASE("status reads the counters of cuts") {
     {"rule":{"comment":"id=cut","expr":[{"counter":{"packets":4,"bytes":9}},{"drop":null}]}},
     {"rule":{"comment":"id=cut","expr":[{"counter":{"packets":1,"bytes":9}},{"drop":null}]}}]})"}}};
   CHECK(shell({"status"}) == 0);
-  CHECK(contains(shell.out, "met 5 packets, dropped 5"));
+  CHECK(contains(shell.out, "matched 5 packets, dropped 5"));
 }
 
 TEST_CASE("doctor says what is possible and what is missing") {

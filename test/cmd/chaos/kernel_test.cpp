@@ -193,7 +193,7 @@ TEST_CASE("a partition by nft stops packets, counts them, and ends without a tra
     expect(space.chaos({"partition", "-from", "127.0.0.1", "-id", "a"}) == 0, space.said);
     expect(!arrives(4001), "it does not arrive while cut");
     expect(space.chaos({"status"}) == 0, space.said);
-    expect(contains(space.said, "met 1 packets, dropped 1"), space.said);
+    expect(contains(space.said, "matched 1 packets, dropped 1"), space.said);
     expect(space.chaos({"partition", "-from", "127.0.0.1", "-id", "a"}) == 0,
            "the same again: " + space.said);
     expect(space.chaos({"clear", "a"}) == 0, space.said);

@@ -74,7 +74,8 @@ TEST_CASE("a directory passes only when the node would start with it") {
         options.data_directory + " contains a node's data");
   options.id = {"x"};
   CHECK(first_of(check_directory(options)).grade == Grade::error);
-  CHECK(first_of(check_directory(options)).sentence.find("holds y, not x") != std::string::npos);
+  CHECK(first_of(check_directory(options)).sentence.find("belongs to y, not x") !=
+        std::string::npos);
   options.id = {"y"};
   std::filesystem::remove(options.data_directory + "/raft.db");
   CHECK(first_of(check_directory(options)).sentence.find("raft.db is missing") !=

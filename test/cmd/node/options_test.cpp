@@ -98,7 +98,7 @@ TEST_CASE("-join takes several addresses, port 11000 if none is given") {
   CHECK(read(with({"-join", "node0,node1:11001"})).join ==
         std::vector<HostPort>{{"node0", 11000}, {"node1", 11001}});
   CHECK(read(with({"-join", "node0, node1,"})).join.size() == 2);
-  CHECK(refusal(with({"-join", "node0,,node1"})).find("-join: \"node0,,node1\" lacks") == 0);
+  CHECK(refusal(with({"-join", "node0,,node1"})).find("-join: \"node0,,node1\" has an empty") == 0);
   CHECK(read(with({"-join", "a", "-join-timeout", "1m"})).join_timeout == 60s);
 }
 

@@ -115,7 +115,7 @@ TEST_CASE("who speaks too old a version is refused with both versions") {
   bytes[12] = 2;
   const auto decoded = decode_greeting(bytes);
   REQUIRE(std::holds_alternative<Refusal>(decoded));
-  CHECK(std::get<Refusal>(decoded).why.find("versions, 2 and 6 to 6") != std::string::npos);
+  CHECK(std::get<Refusal>(decoded).why.find("versions: 2 and 6 to 6") != std::string::npos);
 }
 
 TEST_CASE("ids that would spoil a log line are malformed") {

@@ -16,7 +16,7 @@ TEST_CASE("a node does not start with a folder that the others would refuse") {
     Folder(ours, own).open({.serves = true, .member = "node0"});
   };
   CHECK_NOTHROW(start(good));
-  CHECK_THROWS_WITH(start(issue(member("node1"), ours, 50)), Contains("that of node1"));
+  CHECK_THROWS_WITH(start(issue(member("node1"), ours, 50)), Contains("issued to node1"));
   CHECK_THROWS_WITH(start(issue({"node0"}, ours, 50)), Contains("not a member certificate"));
   CHECK_THROWS_WITH(start(issue(member("node0"), ours, -1)), Contains("expired on"));
   CHECK_THROWS_WITH(start(issue(member("node0"), make_authority(9), 5)), Contains("would reject"));

@@ -109,8 +109,9 @@ TEST_CASE_FIXTURE(Parties, "who has a certificate cannot make others with it") {
 }
 
 TEST_CASE_FIXTURE(Parties, "a client takes only the server that it has called") {
-  CHECK(Meeting(admin, node0, TlsRole::server, "10.0.0.1").client.refuses("not for 10.0.0.1"));
-  CHECK(Meeting(admin, node0, TlsRole::server, "node0").client.refuses("not for node0"));
+  CHECK(
+      Meeting(admin, node0, TlsRole::server, "10.0.0.1").client.refuses("not valid for 10.0.0.1"));
+  CHECK(Meeting(admin, node0, TlsRole::server, "node0").client.refuses("not valid for node0"));
   CHECK(Meeting(Folder(make_authority(9)), node0)
             .client.refuses("issued by a CA that is not in ca.crt"));
 }

@@ -284,9 +284,7 @@ TEST_CASE(
       "has format 9, but this version of graftd supports format 6 only; use the graftd version "
       "that wrote it");
   change(path, "PRAGMA user_version=3");
-  expect(
-      "has format 3, but this version of graftd supports format 6 only; use the graftd version "
-      "that wrote it");
+  expect("has format 3, but this version of graftd supports format 6 only");
   put_bytes(path + "/state.db", "");
   expect("header");
   expect("is an old copy", {{504}, {2}, {1}});
