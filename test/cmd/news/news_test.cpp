@@ -65,9 +65,10 @@ struct Teller {
   std::optional<Instant> writing_since;
   std::optional<News::HeldBack> held;
   std::vector<std::string> lines;
-  News news{{"node0"}, {}, [this](LogLevel, const LogMessage& message) {
-              lines.push_back(format_message(message));
-            }};
+  Pace::Say record = [this](LogLevel, const LogMessage& it) {
+    lines.push_back(format_message(it));
+  };
+  News news{{"node0"}, {}, record};
 };
 
 event::RoleChange role(std::string_view from,
