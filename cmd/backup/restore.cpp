@@ -155,12 +155,13 @@ void print_json(const Restored& restored, const std::string& place, const Words&
 }
 
 void print_text(const Restored& restored, const std::string& place, const Words& words) {
-  std::cout << "Restored " << restored.keys << " keys of cluster " << restored.head.cluster.text
-            << " at revision " << restored.head.revision.value << " into " << place
-            << ".\nThe new cluster " << restored.cluster << " starts at revision "
-            << restored.revision.value
-            << ". Earlier revisions count as compacted, so clients must read their keys "
-               "again.\nStart its first node with\n  graftd node -id "
+  std::cout << "Restored " << restored.keys << (restored.keys == 1 ? " key" : " keys")
+            << " from a backup of cluster " << restored.head.cluster.text << " at revision "
+            << restored.head.revision.value << " into " << place << ".\nThe new cluster "
+            << restored.cluster << " starts at revision " << restored.revision.value
+            << ". Earlier revisions are marked as compacted, so clients must read their keys "
+               "again.\nStart the first node with its usual flags (such as -certs, -haddr, -raddr "
+               "and -peers) added to:\n  graftd node -id "
             << words.id << " " << place << "\n";
 }
 

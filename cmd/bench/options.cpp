@@ -35,24 +35,25 @@ Duration at_most_a_week(const char* flag, const std::string& text, Duration min)
 }  // namespace
 
 void BenchWords::declare(CLI::App& app) {
-  app.add_option("--connections", connections, "connections in all (default 16)");
+  app.add_option("--connections", connections, "total number of connections (default 16)");
   app.add_option("--rate",
                  rate,
-                 "requests a second in all, each timed from when it was due, so that a stall is "
-                 "not hidden; 0 (default): each connection waits for its answer");
+                 "total requests per second; latency is measured from the scheduled send time. "
+                 "With 0 (default), each connection sends after the previous response");
   app.add_option("--duration", length, "how long to measure (default 10s)")->type_name("TIME");
-  app.add_option("--warm-up", warm_up, "before measuring (default 1s)")->type_name("TIME");
-  app.add_option("--count", count, "end after so many requests, without warming up");
-  app.add_option("--keys", keys, "different keys (default 10000)");
-  app.add_option("--distribution", choice, "of the keys: uniform, zipf or sequential")
+  app.add_option("--warm-up", warm_up, "warm-up time before measurement starts (default 1s)")
+      ->type_name("TIME");
+  app.add_option("--count", count, "stop after N requests; skips the warm-up");
+  app.add_option("--keys", keys, "number of distinct keys (default 10000)");
+  app.add_option("--distribution", choice, "key distribution: uniform, zipf or sequential")
       ->type_name("uniform|zipf|sequential");
-  app.add_option("--value-size", value_bytes, "bytes of a value (default 100)");
-  app.add_option("--reads", reads_percent, "percent of the requests that read (default 0)");
-  app.add_flag("--sessions", sessions, "each connection writes in a session of its own");
-  app.add_flag("--keep", keep, "leave the written keys; else they are deleted afterwards");
-  app.add_option("--api", api, "graftd, or etcd (its JSON gateway), to compare")
+  app.add_option("--value-size", value_bytes, "value size in bytes (default 100)");
+  app.add_option("--reads", reads_percent, "percentage of requests that are reads (default 0)");
+  app.add_flag("--sessions", sessions, "use one client session per connection");
+  app.add_flag("--keep", keep, "do not delete the written keys afterward");
+  app.add_option("--api", api, "API to benchmark: graftd or etcd (JSON gateway)")
       ->type_name("graftd|etcd");
-  app.add_option("--seed", seed, "of keys and values (default 1)");
+  app.add_option("--seed", seed, "random seed for keys and values (default 1)");
 }
 
 BenchOptions read_bench_options(const BenchWords& words) {
@@ -76,7 +77,7 @@ BenchOptions read_bench_options(const BenchWords& words) {
           "-api", words.api, {{"graftd", BenchApi::graftd}, {"etcd", BenchApi::etcd}}),
       .seed = words.seed};
   if (options.sessions && options.api == BenchApi::etcd) {
-    throw BadUsage("-sessions: etcd has none");
+    throw BadUsage("-sessions cannot be used with -api etcd");
   }
   return options;
 }

@@ -79,14 +79,15 @@ std::string bench_text(const BenchResult& result) {
   if (result.reads.count() > 0) {
     rows.push_back(row_of("reads", result.reads, result.elapsed));
   }
-  std::string text = table(rows) + "longest time without a success: " + milliseconds(result.gap) +
-                     " ms of " + number("%.1f", seconds(result.elapsed)) + " s\n";
+  std::string text = table(rows) +
+                     "longest gap between successful requests: " + milliseconds(result.gap) +
+                     " ms in " + number("%.1f", seconds(result.elapsed)) + " s\n";
   for (const auto& [name, count] : result.errors) {
-    text += "errors: " + std::to_string(count) + " times " + name + "\n";
+    text += "errors: " + std::to_string(count) + " x " + name + "\n";
   }
   if (result.not_sent > 0) {
     text += "not sent: " + std::to_string(result.not_sent) +
-            " requests were due and found no connection free\n";
+            " scheduled requests, because all connections were busy\n";
   }
   return text;
 }

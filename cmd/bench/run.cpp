@@ -155,7 +155,7 @@ class BenchRun {
   std::string error_in_answer(const Worker& worker) const {
     const BenchConnection& connection = *worker.connection;
     if (options_.api == BenchApi::graftd && !connection.is_of_node()) {
-      return std::to_string(connection.status()) + " of no graftd node";
+      return std::to_string(connection.status()) + " from a server that is not graftd";
     }
     return bench_error_class(options_.api, connection.status(), connection.body(), worker.reads);
   }

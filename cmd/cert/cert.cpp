@@ -176,7 +176,8 @@ std::string carry_out(const Wish& wish, const CertificateFolders& folders) {
     const std::filesystem::path top = wish.directory;
     folders.add(holders, days_of(wish));
     return "Give each node or client only its own directory: -certs " +
-           (top / holders.front().name).string() + ". Clients with a token use " +
+           (top / holders.front().name).string() +
+           ". Clients that use a token need only the CA certificate, in " +
            (top / folder_of_anybody).string() + ".\nKeep " + (top / "ca.key").string() +
            " off the nodes: it can be used to impersonate any member or user.\n";
   }

@@ -22,7 +22,7 @@ std::optional<Bits> bits_of(bool six, const std::string& host) {
 
 std::string list(const std::vector<Address>& peers) {
   if (peers.empty()) {
-    return "everybody";
+    return "all hosts";
   }
   std::string text;
   for (const Address& peer : peers) {

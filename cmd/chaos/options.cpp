@@ -182,7 +182,10 @@ void declare_where(Declarer& declare, ChaosOptions& options) {
   declare.list("from", options.from, "source peer, or \"any\" for all sources");
   declare.value("port", options.port, "affect only this TCP port (source or destination)");
   declare.toggle("raft", options.raft, "affect only the Raft port, 12000");
-  declare.value("on", options.on, "local (default) or node:[NAME@]HOST:PORT, a node with -chaos");
+  declare.value("on",
+                options.on,
+                "local (default) or node:[NAME@]HOST:PORT, a node with -chaos (kill, pause and "
+                "resume signal a local process and do not require -chaos)");
   declare.toggle(
       "all-frames", options.all_frames, "affect the whole device, including ARP and IPv6");
   declare.toggle("ipv6", options.ipv6, "also affect all IPv6, including neighbor discovery");
@@ -202,7 +205,8 @@ void declare_what(Declarer& declare, ChaosOptions& options) {
   declare.value("seed", options.seed, "random seed (tc requires iproute2 6.6)");
   declare.value("rpc", options.rpc, "RPCs to affect in a node: any, append or vote");
   declare.value("mode", options.mode, "drop (silently), reject (connection refused) or reset");
-  declare.value("direction", options.direction, "in, out or both, for peers without -to or -from");
+  declare.value(
+      "direction", options.direction, "direction to block for PEER arguments: in, out or both");
   declare.value("backend", options.backend, "nft, iptables or tc");
 }
 
@@ -211,7 +215,10 @@ void declare_how(Declarer& declare, ChaosOptions& options) {
   declare.toggle("detach", options.detach, "with -for: return now, undo in the background");
   declare.value("id", options.id, "fault ID; reuse an ID to change that fault in place");
   declare.toggle("dry-run", options.dry_run, "print the commands and undo commands; run nothing");
-  declare.toggle("force", options.force, "replace another qdisc; allow lo or the default route");
+  declare.toggle(
+      "force",
+      options.force,
+      "replace an existing qdisc, and allow faults on the loopback or default-route device");
   declare.toggle("json", options.json, "print one JSON object per line");
   declare.toggle("all", options.all, "remove all graftd faults (the default without an ID)");
   declare.value("vizor", options.vizor, "report the fault to vizor, e.g. http://vizor:8090");

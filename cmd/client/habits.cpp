@@ -24,7 +24,8 @@ constexpr std::string_view no_previous =
     "the response does not include the previous value; `graftd client get -revision N KEY` reads "
     "it";
 constexpr std::string_view by_login =
-    "authenticate with `graftd client login NAME` or with a token; see docs/operations/security.md";
+    "to enable authentication, run `graftd client token new admin -role admin`; to authenticate, "
+    "use `graftd client login NAME` or a token; see docs/operations/security.md";
 constexpr std::string_view by_certs =
     "TLS is configured with one flag, -certs DIR: a directory with ca.crt, tls.crt and tls.key, as "
     "created by `graftd cert new`";

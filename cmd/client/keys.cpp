@@ -196,7 +196,7 @@ void refuse_doubtful_pairs(const std::vector<std::string>& operands) {
     const std::string first = operands.empty() ? "" : operands.front();
     const std::size_t equals = first.find('=');
     const bool in_one = operands.size() == 1 && equals != std::string::npos && equals > 0;
-    throw BadUsage("put takes key-value pairs: put " +
+    throw BadUsage("missing value; put takes KEY VALUE [KEY VALUE ...], for example: put " +
                    (in_one ? first.substr(0, equals) + " " + first.substr(equals + 1) : "user kj"));
   }
 }

@@ -11,7 +11,14 @@ namespace graftd {
 namespace {
 
 std::string members_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"ID", "ROLE", "LEADER", "REACHABLE", "RAFT", "HTTP", "MATCH", "LAG"}};
+  std::vector<Row> rows = {{"ID",
+                            "ROLE",
+                            "LEADER",
+                            "REACHABLE",
+                            "PEER ADDRESS",
+                            "CLIENT ADDRESS",
+                            "MATCH INDEX",
+                            "LAG"}};
   for (const boost::json::value& one : members_in(body)) {
     Row row;
     for (const char* name :
@@ -65,7 +72,7 @@ int add_member(ClientRun& run) {
   const bool learner = run.operands.size() == 4 && run.operands[3] == "learner";
   if (run.operands.size() != 3 && !learner) {
     throw BadUsage(
-        "members add takes an ID, a Raft address and optionally the word learner: members add "
+        "members add takes an ID, a peer address and optionally the word learner: members add "
         "node3 10.0.0.4:12000");
   }
   std::string body = "{\"id\":";

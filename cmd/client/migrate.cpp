@@ -14,7 +14,7 @@ namespace graftd {
 int migrate(ClientRun& run) {
   expect_operands(run, 0, "migrate takes flags only: migrate -from 10.0.0.1:2379");
   if (run.options.from.empty()) {
-    throw BadUsage("missing the address of etcd: migrate -from 10.0.0.1:2379");
+    throw BadUsage("-from is required, for example -from 10.0.0.1:2379");
   }
   const MigrationWorld world{
       .tell =
@@ -36,7 +36,8 @@ int migrate(ClientRun& run) {
                  world);
   } catch (const std::runtime_error& failure) {
     world.warn(failure.what());
-    return client_exit_unreachable;
+    const bool rejected = std::string(failure.what()).starts_with("the target store is not empty");
+    return rejected ? client_exit_negative : client_exit_unreachable;
   }
 }
 

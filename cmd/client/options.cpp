@@ -70,13 +70,12 @@ void declare(CLI::App& app, Words& words) {
   app.add_option("--since", words.since, "start at this revision (inclusive)")->type_name("N");
   app.add_option("--ttl",
                  words.ttl,
-                 "time to live of the key or token, or of a lock that is not renewed (default for "
-                 "locks: 10s)")
+                 "TTL of the key or token, or of the lock's lease (default for locks: 10s)")
       ->type_name("TIME");
   app.add_option("--lease", words.lease, "attach the key to this lease")->type_name("ID");
   app.add_option("--if-revision",
                  words.if_revision,
-                 "write only if the key was last modified at this revision")
+                 "change the key only if it was last modified at this revision")
       ->type_name("N");
   app.add_flag("--if-absent", words.if_absent, "write only if the key does not exist");
   app.add_option("--w", words.watch, "repeat the command at this interval (default 2s)")

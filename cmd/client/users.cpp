@@ -63,7 +63,8 @@ std::string command_of(const ClientRun& run, const Manual& verb) {
     }
     all += (all.empty() ? "" : ", ") + one.name + (least == 1 ? "" : " ") + one.operands;
   }
-  throw BadUsage(verb.name + " takes one of: " + all);
+  throw BadUsage("unknown command or wrong number of arguments; " + verb.name +
+                 " takes one of: " + all);
 }
 
 // "a,b" "c" as a, b and c.
@@ -221,7 +222,7 @@ ClientVerb token_verb() {
                    "requests are then rejected.",
            .flags = flags_of_verb("token"),
            .examples = "graftd client -certs certs/admin token new admin -role admin\n"
-                       "graftd client -certs certs/admin token new till -role shop -ttl 720h",
+                       "graftd client -certs certs/admin token new checkout -role shop -ttl 720h",
            .commands = {{.name = "list", .summary = "list tokens, without their secrets"},
                         {.name = "new",
                          .aliases = {"create"},

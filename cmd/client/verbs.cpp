@@ -116,7 +116,8 @@ Manual lock_manual() {
               "Waits until the lock is free. If the cluster becomes unreachable, the program "
               "receives SIGTERM and then SIGKILL before another client can acquire the lock, even "
               "if this command is paused or killed. GRAFTD_FENCE is a fencing token that increases "
-              "with each holder, so other systems can reject an earlier holder. The exit code is "
+              "with each holder, so other systems can reject requests from a previous holder. The "
+              "exit code is "
               "the program's, or 1 if the lock was lost.",
           .flags = flags_of_verb("lock"),
           .changes = true,
@@ -194,10 +195,10 @@ Manual check_manual() {
       .summary = "run concurrent clients and check that all responses are consistent",
       .text =
           "`check linearizable` reads, writes and compare-and-sets keys through the HTTP API and "
-          "searches for one order that explains all responses; with -local it reads stale values "
+          "checks that the history is linearizable; with -local it reads stale values "
           "on purpose. `check etcd` compares the reads, transactions, leases and watches of any "
-          "etcd-compatible store with a model of etcd's gRPC API. Both use keys of their own and "
-          "delete them afterwards, and both must pass while members are killed or partitioned. "
+          "etcd-compatible store with a model of etcd's gRPC API. Both use temporary keys, and "
+          "both must pass while members are killed or partitioned. "
           "A violation is printed, and the exit code is 1.",
       .flags = flags_of_verb("check"),
       .changes = true,

@@ -168,12 +168,12 @@ json::object EtcdSource::ask(const std::string& path, const json::object& body) 
       said += "\n  " + to_string(connection.endpoint()) + ": " +
               (!result.has_value() ? result.error().message
                : !why.empty()      ? why
-                                   : "no etcd 3.4 or newer with its JSON gateway; it says HTTP " +
+                              : "expected the JSON gateway of etcd 3.4 or newer, but got HTTP " +
                                     std::to_string(result->status));
       current_ = (current_ + 1) % connections_.size();
     }
     if (Clock::now() >= deadline) {
-      throw std::runtime_error("the etcd that -from names cannot be read:" + said);
+      throw std::runtime_error("cannot read from etcd (-from):" + said);
     }
     std::this_thread::sleep_for(pause_between_rounds);
   }

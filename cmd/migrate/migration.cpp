@@ -26,13 +26,13 @@ class Migration {
   [[noreturn]] void go_on() {
     if (!overwrite_ && !to_.keys("", "").empty()) {
       throw std::runtime_error(
-          "nothing was copied: the store has keys already; -overwrite makes it the same as etcd, "
-          "and deletes what etcd does not have");
+          "the target store is not empty; use -overwrite to replace its contents (deletes keys "
+          "that are not in etcd)");
     }
     for (bool is_first = true;; is_first = false) {
       try {
         if (!is_first) {
-          world_.warn("etcd has forgotten what was next, so all is read anew");
+          world_.warn("etcd compacted revisions that were not copied yet; copying all keys again");
         }
         copy();
         for (;;) {
@@ -63,8 +63,8 @@ class Migration {
     to_.flush();
     done_ = revision;
     world_.tell({{"copied", count}, {"revision", revision}},
-                std::to_string(count) + " keys were copied, as they were at etcd's revision " +
-                    std::to_string(revision));
+                "copied " + std::to_string(count) + (count == 1 ? " key" : " keys") +
+                    " at etcd revision " + std::to_string(revision));
   }
 
   void erase_others(const EtcdPage& page, const std::string& from, const std::string& to) {
@@ -95,8 +95,8 @@ class Migration {
       }
     }
     if (!to_.put(pair) && ++refused_ <= warnings_max) {
-      world_.warn(decode_base64(pair.key).value_or(pair.key) +
-                  " is too large for a node, and was left out");
+      world_.warn("skipped " + decode_base64(pair.key).value_or(pair.key) +
+                  ": exceeds the size limit");
     }
   }
 
@@ -121,7 +121,7 @@ class Migration {
     if (done_ >= news.revision && told_ != done_) {
       told_ = done_;
       world_.tell({{"in_step", true}, {"revision", done_}},
-                  "in step with etcd at its revision " + std::to_string(done_));
+                  "caught up to etcd revision " + std::to_string(done_));
     }
   }
 

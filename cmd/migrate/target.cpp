@@ -22,7 +22,7 @@ std::size_t size_of(const std::string& base64) {
 }
 
 [[noreturn]] void refuse(const HttpResponse& told) {
-  throw std::runtime_error("a node refuses what comes from etcd: " + told.body);
+  throw std::runtime_error("the target cluster rejected a request: " + told.body);
 }
 
 bool is_done(const HttpResponse& told) { return told.status / 100 == 2; }
@@ -37,7 +37,7 @@ MigrationTarget::MigrationTarget(Caller& caller) : caller_(caller) {
   const CallAnswer answer = caller_.ask("GET", "/v1/status", "", "", Effect::read);
   const auto* status = std::get_if<HttpResponse>(&answer);
   if (status == nullptr || !is_done(*status)) {
-    throw std::runtime_error("nothing was copied: there is no node at -endpoints");
+    throw std::runtime_error("cannot get the status of a node at -endpoints; nothing was copied");
   }
   const json::value limits = json::parse(status->body).at("limits");
   key_bytes_max_ = limits.at("key_bytes_max").to_number<std::size_t>();
@@ -121,7 +121,7 @@ void MigrationTarget::grant(const std::string& lease, std::int64_t seconds) {
 HttpResponse MigrationTarget::call(const std::string& path, const json::object& body) {
   CallAnswer answer = caller_.ask("POST", path, "", json::serialize(body), Effect::read);
   if (const auto* nobody = std::get_if<NoAnswer>(&answer)) {
-    throw std::runtime_error("no node takes what comes from etcd: " + nobody->message);
+    throw std::runtime_error("no response from the target cluster: " + nobody->message);
   }
   return std::get<HttpResponse>(std::move(answer));
 }

@@ -107,7 +107,7 @@ class CallChecker {
                   "a state at or after revision " + std::to_string(known.revision) +
                       ", which had been returned for " + describe(*known.call),
                   is_stale ? "header revision " + std::to_string(call.revision)
-                           : "the error that the requested revision is in the future");
+                           : "a future-revision error");
     }
   }
 
@@ -213,10 +213,11 @@ class CallChecker {
     for (const LeaseCall& call : history_.lease_calls) {
       if (call.kind == LeaseCall::Kind::revoke && call.result == Result::ok &&
           call.revision <= timeline_.horizon() && attached_until[call.id] > call.revision) {
-        report_.add("lease-revoke",
-                    "revocation of lease " + std::to_string(call.id) + " (" + describe(call) + ")",
-                    "no key with this lease from revision " + std::to_string(call.revision) + " on",
-                    "a key has the lease at that revision or a later one");
+        report_.add(
+            "lease-revoke",
+            "revocation of lease " + std::to_string(call.id) + " (" + describe(call) + ")",
+            "no key with this lease at revision " + std::to_string(call.revision) + " or later",
+            "a key has the lease at that revision or a later one");
       }
     }
   }

@@ -93,7 +93,7 @@ class Replayer {
       } else {
         report_.add("write-revision",
                     describe(call),
-                    "a revision of its own",
+                    "a unique revision",
                     "revision " + std::to_string(call.revision) + ", like " + describe(*owner));
       }
     }
@@ -205,7 +205,7 @@ class Replayer {
     } else if (lease != 0) {
       check_expiry(lease, evidence);
     } else {
-      report_unexplained(revision, evidence, "deletes that a request or the end of a lease causes");
+      report_unexplained(revision, evidence, "deletes caused by a request or a lease expiration");
     }
   }
 

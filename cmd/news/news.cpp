@@ -110,11 +110,24 @@ void News::on(const event::ConfigurationChange& change, const Event& event) {
     return;
   }
   members_index_ = change.index;
-  for (auto& [id, message] : changes_between(members_, change.configuration)) {
-    if (joined_ || (id == self_ && change.configuration.contains(self_))) {
-      pace_.tell("member " + id.text, LogLevel::info, std::move(message), event.at.mono);
+  const auto log_changes = [&](const Configuration& before, const Configuration& after) {
+    for (auto& [id, message] : changes_between(before, after)) {
+      if (joined_ || (id == self_ && after.contains(self_))) {
+        pace_.tell("member " + id.text, LogLevel::info, std::move(message), event.at.mono);
+      }
+    }
+  };
+  // A member always rejoins as a learner, but a follower may commit the rejoin and the promotion
+  // in one step.
+  Configuration rejoined = change.configuration;
+  for (auto& [id, member] : rejoined.members) {
+    const Member* old = members_.find(id);
+    if (old != nullptr && old->directory.value != 0 && old->directory != member.directory) {
+      member.role = MemberRole::learner;
     }
   }
+  log_changes(members_, rejoined);
+  log_changes(rejoined, change.configuration);
   joined_ = joined_ || change.configuration.contains(self_);
   follow(change.configuration, event.at.mono);
 }

@@ -21,6 +21,9 @@ std::optional<LogMessage> change_of(const Member& before, const Member& now) {
   if (before.role != now.role) {
     return LogMessage{now.role == MemberRole::voter ? "member promoted" : "member demoted"};
   }
+  if (before.raft_address.empty() && !now.raft_address.empty()) {
+    return LogMessage{"member address recorded", {{"address", now.raft_address}}};
+  }
   if (before.raft_address != now.raft_address) {
     return LogMessage{"member address changed",
                       {{"address", now.raft_address}, {"previous_address", before.raft_address}}};

@@ -73,10 +73,10 @@ void ServiceManager::send(const std::string& message) const {
 std::string status_text(const StatusReport& status) {
   const std::string term = " in term " + std::to_string(status.term.value);
   if (status.role == RoleName::leader) {
-    return "leads" + term;
+    return "leader" + term;
   }
   if (status.leader && status.role == RoleName::follower) {
-    return "follows " + status.leader->text + term + (status.voter ? "" : ", as a learner");
+    return "following " + status.leader->text + term + (status.voter ? "" : ", as a learner");
   }
   return "no leader" + term;
 }

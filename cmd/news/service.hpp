@@ -24,7 +24,7 @@ class ServiceManager {
   // It serves: units that are ordered after this one may start.
   void tell_ready() const { send("READY=1"); }
 
-  void tell_stopping() const { send("STOPPING=1\nSTATUS=ending"); }
+  void tell_stopping() const { send("STOPPING=1\nSTATUS=shutting down"); }
 
   // About once a second: how it does, when that has changed; and that it lives, if that is watched
   // (WatchdogSec= of at least 3 s).
@@ -38,7 +38,7 @@ class ServiceManager {
   std::string status_;
 };
 
-// "follows node1 in term 5": what `systemctl status` shows.
+// "following node1 in term 5": what `systemctl status` shows.
 std::string status_text(const StatusReport& status);
 
 }  // namespace graftd

@@ -113,8 +113,8 @@ Findings check_clock() {
   if (state == TIME_ERROR || (facts.status & STA_UNSYNC) != 0 ||
       facts.maxerror > clock_error_us_max) {
     return {{Grade::warning,
-             "the clock is not synchronized; data is not at risk, but timestamps in logs and the "
-             "web UI may be wrong: install chrony or systemd-timesyncd"}};
+             "the clock is not synchronized; timestamps may be wrong (data is unaffected). Install "
+             "chrony or systemd-timesyncd"}};
   }
   return {{Grade::ok, "the clock is synchronized"}};
 }

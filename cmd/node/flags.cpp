@@ -25,8 +25,8 @@ constexpr std::array<NodeFlag, 21> flags = {{
     {"raddr",
      "HOST:PORT",
      "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
-     "-insecure, port 12000 at the local IPv4 address with a route to -join, or else the first "
-     "one)"},
+     "-insecure, port 12000 on the local IPv4 address used to reach -join, or else on the first "
+     "local IPv4 address)"},
     {"join",
      "HOST:PORT,...",
      "join the cluster of the members at these client addresses (default: bootstrap a new "

@@ -51,7 +51,7 @@ constexpr std::array<NodeLimit, 20> limits = {{
     {"sessions-max",
      &Options::sessions_max,
      16'384,
-     "maximum client sessions; beyond N, the one idle the longest expires"},
+     "maximum client sessions; beyond N, the least recently used session is evicted"},
     {"history-bytes-max",
      &Options::history_bytes_max,
      16 * gibibyte,

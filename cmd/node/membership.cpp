@@ -345,7 +345,7 @@ void RemovalWatch::follow(const Configuration& contacts) {
 
 void RemovalWatch::look(const StatusReport& status, bool settled) {
   if (was_member_ && !status.member && settled) {
-    tell("its own log says so");
+    tell("according to its own log");
     return;
   }
   const bool heard = status.leader && status.leader_contact_ms >= 0 &&
@@ -378,8 +378,8 @@ void RemovalWatch::ask() {
           !contact->members.members.empty() && !names(contact->members, identity_)) {
         if (++answers_ == answers_before_believing) {
           tell(contact->members.contains(identity_.node)
-                   ? "another server has its name now, its members say"
-                   : "its members say so");
+                   ? "the members report that another node now has its name"
+                   : "according to the other members");
         }
       } else {
         answers_ = 0;
@@ -392,9 +392,8 @@ void RemovalWatch::tell(const std::string& how) {
   if (std::exchange(told_, true)) {
     return;
   }
-  removed_(
-      identity_.node.text + " was removed from cluster " + identity_.cluster.text + " (" + how +
-      "), so it ends; to make it a member again, delete its directory and start it with -join");
+  removed_(identity_.node.text + " was removed from cluster " + identity_.cluster.text + " (" +
+           how + "), and is exiting; to rejoin, delete its data directory and start it with -join");
 }
 
 }  // namespace graftd

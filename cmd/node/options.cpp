@@ -58,13 +58,14 @@ void declare(CLI::App& app, Words& words) {
       "--chaos", words.chaos, "accept fault injection over HTTP from `graftd chaos -on node:...`");
   app.add_flag("--insecure",
                words.insecure,
-               "serve other machines without encryption; for trusted networks only");
+               "accept remote connections without TLS; for trusted networks only");
   app.add_flag("--client-cert-auth",
                words.client_cert_auth,
-               "with -certs: reject TLS handshakes without a client certificate, even for health "
-               "probes and tokens");
-  app.add_flag(
-      "--learner", words.learner, "with -join: replicate the log as a permanent non-voting member");
+               "with -certs: reject TLS handshakes without a client certificate, including those "
+               "of health probes and clients that use a token");
+  app.add_flag("--learner",
+               words.learner,
+               "with -join: join as a learner and remain one until promoted manually");
   app.add_flag("--force-new-cluster",
                words.force_new_cluster,
                "after a permanent loss of quorum, start a new single-node cluster from DATA-DIR; "

@@ -127,7 +127,10 @@ void NodeProcess::State::start(OpenedStore opened) {
   });
   removal_watch->follow(replica->contacts());
   follow_configuration();
-  news->begin(followed, replica->configuration_index(), moment_now().mono);
+  // `followed` also has the members that an uncommitted entry removes, as after -force-new-cluster.
+  news->begin(replica->configuration().members.empty() ? followed : replica->configuration(),
+              replica->configuration_index(),
+              moment_now().mono);
   replica_loop->take(Report{start_event(options)});
   report_statistics();
   signals.add(SIGINT);

@@ -173,7 +173,8 @@ OpenedStore go_on_alone(const NodeOptions& options, DataDirectory& directory) {
                         "without -force-new-cluster");
   }
   log_warning(
-      "forced a new single-member cluster; later writes are lost, and unacknowledged writes may "
+      "forced a new single-member cluster; writes not replicated to this node are lost, and "
+      "unacknowledged writes may "
       "have been applied",
       {{"previous_cluster", old.text},
        {"cluster", fresh.text},

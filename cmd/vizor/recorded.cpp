@@ -94,8 +94,8 @@ Manual compare_manual() {
           .summary = "compare two recorded runs",
           .text =
               "RUN and OTHER are event files, as for `graftd vizor check`. The output shows the "
-              "first difference in leaders, applied entries and node roles, milestones timed from "
-              "the first election, and statistics. A * marks each difference. The exit code is 1 "
+              "first difference in leaders, applied entries and roles; milestone times since the "
+              "first election; and statistics. A * marks each difference. The exit code is 1 "
               "if leaders, entries or roles differ; times and statistics do not affect it.\nTo see "
               "the comparison in the web UI, run `graftd vizor replay RUN "
               "-compare OTHER`.",

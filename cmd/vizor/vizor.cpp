@@ -15,6 +15,7 @@
 #include "cmd/vizor/recorded.hpp"
 #include "cmd/vizor/tail_targets.hpp"
 #include "cmd/vizor/token.hpp"
+#include "cmd/vizor/vizor_log.hpp"
 
 #include <CLI/CLI.hpp>
 #include <boost/asio/io_context.hpp>
@@ -124,8 +125,8 @@ void declare(CLI::App& app, Words& words) {
                "requires -certs or a loopback -addr");
   app.add_option("--nodes",
                  words.nodes,
-                 "with -allow-chaos: the nodes that the web UI may control (default: your own "
-                 "local nodes whose -vizor flag points to this vizor)")
+                 "with -allow-chaos: the nodes that the web UI may control (default: local nodes "
+                 "run by the current user that send events to this vizor)")
       ->type_name("HOST:PORT,...");
   app.add_option("--log-format",
                  words.log_format,
@@ -274,7 +275,7 @@ int serve(const VizorCommand& command) {
   viz::VizorOptions options = command.options;
   options.files_max = raise_open_files();
   start_log("vizor", LogLevel::info, command.log_format);
-  options.say = detail_logger(LogLevel::info, "notice");
+  options.say = log_vizor_notice;
   take_credentials(command.credentials, command.insecure, options);
   // A record is large, and kept by the server in another form.
   std::string recorded = read_recorded(command.replay);

@@ -322,7 +322,7 @@ void Raft::on_append_reply(Turn& turn, const Message& message, const AppendReply
     distrust(turn,
              message.from,
              {.start = reply.forgot, .admitted = term()},
-             "a peer knows of a later start of this member");
+             "a peer has seen a newer incarnation of this member");
   }
   if (reply.accepted) {
     ensure(reply.match <= log_.last_index(), "nobody has entries of this term that we lack");

@@ -24,8 +24,8 @@ std::optional<Refused> flaw_of_name(const std::string& name) {
 
 Refused there_is_no(const std::string& kind, const std::string& name) {
   return {ErrorCode::not_found,
-          "there is no " + kind + " " + name.substr(0, name_bytes_max) + "; `graftd client " +
-              kind + " list` lists them"};
+          kind + " \"" + name.substr(0, name_bytes_max) + "\" not found; see `graftd client " +
+              kind + " list`"};
 }
 
 Refused is_built_in(const std::string& role) {
@@ -46,12 +46,12 @@ std::string text_of(const Rights& rights) {
 std::string text_of(const User& user) {
   std::string text;
   for (const std::string& role : user.roles) {
-    text += (text.empty() ? " with " : ", ") + role;
+    text += (text.empty() ? " with role " : ", ") + role;
   }
   return user.password_hash.empty() ? text : text + " (has a password)";
 }
 
-std::string text_of(const AccessToken& token) { return " of " + token.user; }
+std::string text_of(const AccessToken& token) { return " for user " + token.user; }
 
 template <class ByName>
 std::string differences_in(const ByName& before, const ByName& after, const std::string& kind) {

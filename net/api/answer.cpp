@@ -176,7 +176,7 @@ std::string applied_line(const StatusReport& report) {
   return report.committed_lately > report.applied
              ? applied + ", but the leader has committed entry " +
                    std::to_string(report.committed_lately.value)
-             : applied + ", but does not know the leader's commit index yet";
+             : applied + " and is waiting for the leader's commit index";
 }
 
 // What is refused all the same. It hinders no others from being started, and reads from being

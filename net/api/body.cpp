@@ -186,7 +186,9 @@ std::variant<std::vector<KeyValue>, HttpResponse> read_pairs(std::string_view bo
   }
   std::vector<KeyValue> pairs = std::move(parser.handler().pairs);
   if (pairs.empty()) {
-    return bad_request("the object is empty; send at least one pair, like {\"user\":\"kj\"}");
+    return bad_request(
+        "the object is empty; send key-value pairs to /key, or \"id\" and \"addr\" to add a "
+        "member");
   }
   if (const std::optional<std::string> twice = repeated_key(pairs)) {
     return bad_request("the key \"" + *twice + "\" appears twice; nothing was written");
@@ -227,7 +229,7 @@ std::variant<JoinRequest, HttpResponse> read_join(std::string_view body, const A
   }
   if (!raft_address) {
     return bad_request(
-        "\"addr\" must be the node's Raft address as host:port, like 10.0.0.1:12000");
+        "\"addr\" must be the node's peer address as host:port, like 10.0.0.1:12000");
   }
   if (!http_text.empty() && !http_address) {
     return bad_request("\"haddr\" must be the node's HTTP address as host:port");

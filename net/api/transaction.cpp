@@ -241,11 +241,12 @@ HttpResponse render_failed_condition(const Decided& decided) {
   const auto* there = results.empty() ? nullptr : std::get_if<Listing>(&results.front());
   const bool is_there = there != nullptr && !there->cells.empty();
   const Revision revision = is_there ? there->cells.front().versioned.revision : Revision{};
-  HttpResponse response = json_error(
-      412,
-      "condition_failed",
-      is_there ? "the key has revision " + std::to_string(revision.value) + "; nothing was written"
-               : "key not found; nothing was written");
+  HttpResponse response =
+      json_error(412,
+                 "condition_failed",
+                 is_there ? "precondition failed: the key's revision is " +
+                                std::to_string(revision.value) + "; nothing was written"
+                          : "key not found; nothing was written");
   if (is_there) {
     response.headers.emplace_back("ETag", etag_of(revision));
   }

@@ -19,7 +19,7 @@ void Refusals::add(const std::string& why, const Say& say, Clock::time_point now
   }
   if (say) {
     say("an HTTP client was refused: " + why +
-        (others == 0 ? "" : "; so were " + std::to_string(others) + " others since this was told"));
+        (others == 0 ? "" : "; " + std::to_string(others) + " more since the last report"));
   }
 }
 

@@ -135,7 +135,7 @@ void judge_member(SSL_CTX* context, const Holder& own, const std::string& id) {
 
 Loaded load(const Files& files, const CertificatesOptions& options, bool needs_own) {
   if (!files.authorities) {
-    throw std::runtime_error("the directory has no ca.crt");
+    throw std::runtime_error("the directory has no ca.crt, or does not exist");
   }
   Loaded loaded{.files = files, .context = std::make_shared<TlsContext>()};
   loaded.context->native = strict_context();
@@ -246,9 +246,9 @@ Certificates::Certificates(CertificatesOptions options)
     state.loaded =
         load(state.read(), state.options, state.options.serves || !state.options.member.empty());
   } catch (const std::runtime_error& flaw) {
-    throw std::runtime_error(
-        state.about(flaw.what()) +
-        "; `graftd cert` creates and renews a directory DIR/NAME for each node, server and client");
+    throw std::runtime_error(state.about(flaw.what()) +
+                             "; set -certs or GRAFTD_CERTS to a directory DIR/NAME created by "
+                             "`graftd cert new`, or renew it with `graftd cert`");
   }
   state.warn_of_end();
   if (state.options.serves) {

@@ -114,7 +114,8 @@ std::string their_refusal() {
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
     case SSL_AD_CERTIFICATE_UNKNOWN:
-      return "the remote side rejected tls.crt in -certs";
+      return "the remote side rejected tls.crt in -certs; check the certificate, and that a client "
+             "is not using the peer port";
     default:
       return "";
   }

@@ -185,7 +185,8 @@ class SpokenTo(unittest.TestCase):
         self.etcdctl("put", "only/here", "x")
         words = ["client", "-endpoints", self.cluster.endpoints(), "migrate", "-from", there]
         refused = run_graftd(*words)
-        self.assertIn(b"the store has keys already", refused.stderr)
+        self.assertIn(b"the target store is not empty", refused.stderr)
+        self.assertEqual(refused.returncode, 1)
         migration = start_graftd(*words, "-overwrite")
         self.addCleanup(migration.communicate)
         self.addCleanup(migration.kill)
@@ -197,7 +198,7 @@ class SpokenTo(unittest.TestCase):
         wait_until("the lease has ended", lambda: self.etcdctl("get", "tied") == "")
         revision = json.loads(self.etcdctl("get", "k7", "-w", "json", endpoints=there))["header"]["revision"]
         said = ""
-        while f"in step with etcd at its revision {revision}\n" not in said:
+        while f"caught up to etcd revision {revision}\n" not in said:
             line = migration.stdout.readline().decode()
             self.assertTrue(line, "it goes on")
             said += line

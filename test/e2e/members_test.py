@@ -182,7 +182,7 @@ class LostQuorum(unittest.TestCase):
             self.assertEqual(survivor.get("user").json(), {"user": "kj"})
             self.assertEqual(survivor.put("user", "kj2").status, 200)
             self.assertNotEqual(survivor.status()["cluster"], old)
-            self.assertIn("later writes are lost", survivor.errors())
+            self.assertIn("writes not replicated to this node are lost", survivor.errors())
             lost.start()
             also_lost.start()
             wait_until("the old ones find each other", lambda: any(

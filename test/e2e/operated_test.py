@@ -114,7 +114,7 @@ class Operated(unittest.TestCase):
             while "READY=1" not in heard:
                 heard += manager.recv(4096).decode().split("\n")
             self.assertEqual(request(self.node.http_port, "GET", "/livez").status, 200)
-            while not any(line.startswith("STATUS=leads in term") for line in heard):
+            while not any(line.startswith("STATUS=leader in term") for line in heard):
                 heard += manager.recv(4096).decode().split("\n")
             self.assertIn("WATCHDOG=1", heard)
             self.assertEqual(self.node.terminate(), 0)

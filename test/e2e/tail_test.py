@@ -53,7 +53,7 @@ class Tail(unittest.TestCase):
         with self.serve("-tail", self.path("n1.log"), "-tail", self.path("n2.log"),
                         "-tail", "n3=-", stdin=subprocess.PIPE) as vizor:
             self.wait_role(vizor, "n1", "leader")
-            self.assertIn("n2.log does not exist yet; waiting for it", self.said())
+            self.assertRegex(self.said(), r"waiting for file to appear file=\S*n2\.log")
             follows = hclog("entering follower state", **{"leader-id": "7a1b"})
             self.write("n2.log", follows)
             vizor.process.stdin.write(follows.encode())
@@ -84,7 +84,7 @@ class Tail(unittest.TestCase):
                 self.write("raft.log", line[20:])
                 if number == 1000:
                     # A file that comes and goes between two looks is never seen.
-                    wait_until("it is followed", lambda: "raft.log now exists" in self.said())
+                    wait_until("it is followed", lambda: "file appeared file=" in self.said())
                     os.rename(self.path("raft.log"), self.path("raft.log.1"))
                 elif number == 2000:
                     # What was not read when a file is emptied is lost: so it is read first.
@@ -93,7 +93,7 @@ class Tail(unittest.TestCase):
                     self.write("raft.log", "==> begun anew\n")
             wait_until("all lines", lambda: len(self.numbers(vizor)) >= count)
             self.assertEqual(self.numbers(vizor), list(range(count)))
-            self.assertIn("raft.log was truncated; reading it from the beginning", self.said())
+            self.assertRegex(self.said(), r"file was truncated; reading from the beginning file=\S*raft\.log")
 
     @staticmethod
     def numbers(vizor):

@@ -14,7 +14,7 @@ add_library(graftd_sim_command STATIC ${sources})
 target_link_libraries(
   graftd_sim_command
   PRIVATE graftd_settings CLI11::CLI11
-  PUBLIC graftd_sim_lib graftd_cmd_cli graftd_viz_server)
+  PUBLIC graftd_sim_lib graftd_cmd_cli graftd_cmd_log graftd_viz_server)
 
 # The stores of the program on a disk held in memory. It goes before graftd_store, of which it
 # replaces what ends the process.

@@ -121,14 +121,14 @@ RunResult run(const Plan& plan, const Watch& watch) {
 
 std::string describe(const Plan& plan) {
   const auto ms = [](Duration time) { return std::to_string(time.count() / 1000) + " ms"; };
-  return std::to_string(plan.voters) + (plan.grows ? " servers one by one, " : " servers, ") +
-         std::to_string(plan.spares) + " spares, election timeout " +
-         ms(plan.options.election_timeout) + ", delays up to " + ms(plan.network.delay_max) +
-         ", writes up to " + ms(plan.pace.write_max) + ", at most " +
-         std::to_string(plan.options.append_entries_max) + " entries a message and " +
-         std::to_string(plan.options.inflight_messages_max) + " messages under way, " +
-         std::to_string(plan.clients.clients) + " clients on " + std::to_string(plan.clients.keys) +
-         " keys";
+  return std::to_string(plan.voters) + (plan.grows ? " nodes added one at a time, " : " nodes, ") +
+         std::to_string(plan.spares) + " spare nodes, election timeout " +
+         ms(plan.options.election_timeout) + ", network delays up to " +
+         ms(plan.network.delay_max) + ", disk writes up to " + ms(plan.pace.write_max) +
+         ", at most " + std::to_string(plan.options.append_entries_max) +
+         " entries per message and " + std::to_string(plan.options.inflight_messages_max) +
+         " messages in flight, " + std::to_string(plan.clients.clients) + " clients using " +
+         std::to_string(plan.clients.keys) + " keys";
 }
 
 namespace {

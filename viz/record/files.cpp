@@ -187,8 +187,9 @@ void EventFiles::flush(std::int64_t now_us) {
       bytes_ += written;
       if (failing_) {
         failing_ = false;
-        options_.say("events are being stored in " + options_.directory + " again; " +
-                     std::to_string(lost_) + " lines were not stored");
+        options_.say(
+            LogNotice::info("storing events again",
+                            {{"directory", options_.directory}, {"lost_lines", lost_.load()}}));
       }
     } else {
       const int error = errno;
@@ -232,8 +233,8 @@ void EventFiles::fail(const std::string& what) {
   lost_ += buffered_lines_;
   if (!failing_) {
     failing_ = true;
-    options_.say("cannot store events in " + options_.directory + ": " + what +
-                 "; continuing in memory, and storing new events as soon as possible");
+    options_.say(LogNotice::error("cannot store events; continuing in memory",
+                                  {{"directory", options_.directory}, {"error", what}}));
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include "viz/check/recorded.hpp"
 #include "viz/ingest/ingest.hpp"
+#include "viz/log_notice.hpp"
 #include "viz/record/record.hpp"
 
 #include <atomic>
@@ -20,7 +21,7 @@ struct EventFilesOptions {
   std::uint64_t bytes_max = std::uint64_t{2} << 30;
   std::int64_t age_us_max = std::int64_t{24} * 3600 * 1'000'000;
   // Sentences for the operator.
-  std::function<void(const std::string&)> say = [](const std::string&) {};
+  NoticeLogger say = [](const LogNotice&) {};
 };
 
 // What came in and was new, kept in files: one document a line, as it came, in the order of

@@ -47,19 +47,22 @@ void Gate::take_tokens() {
   TokenList list = read_tokens(file_text_.value_or(""));
   tokens_ = std::move(list.tokens);
   changed_ = true;
-  std::string sentence = file_text_
-                             ? "tokens in " + token_file_ + ": " + std::to_string(tokens_.size())
-                             : token_file_ + " does not exist or cannot be read";
+  if (file_text_) {
+    say_(LogNotice::info("loaded tokens", {{"file", token_file_}, {"count", tokens_.size()}}));
+  } else {
+    say_(LogNotice::warning("token file is missing or unreadable", {{"file", token_file_}}));
+  }
   if (list.unreadable_line > 0) {
-    sentence += "; line " + std::to_string(list.unreadable_line) +
-                " is not NAME PERMISSION SHA256 and is ignored";
+    say_(LogNotice::warning("ignoring invalid line in token file",
+                            {{"file", token_file_},
+                             {"line", static_cast<std::uint64_t>(list.unreadable_line)},
+                             {"hint", "use NAME PERMISSION SHA256"}}));
   }
   if (std::ranges::none_of(tokens_,
                            [](const Token& one) { return covers(one.right, Right::look); })) {
-    sentence +=
-        "; nobody can log in until you run: graftd vizor token " + token_file_ + " NAME view";
+    say_(LogNotice::warning("no token allows logging in",
+                            {{"hint", "run graftd vizor token " + token_file_ + " NAME view"}}));
   }
-  say_(sentence);
 }
 
 Visitor Gate::holder_of(std::string_view token_hash) const {
@@ -181,8 +184,12 @@ void Gate::tell(bool allowed,
                 const std::string& remote) {
   refusals_ += allowed ? 0 : 1;
   if (++(allowed ? allowed_this_minute_ : refused_this_minute_) <= lines_per_minute_max) {
-    say_("audit: " + (who.name.empty() ? "an unauthenticated client" : who.name) + " from " +
-         remote + (allowed ? " was allowed " : " was denied ") + std::string(what));
+    const std::vector<LogNotice::Field> fields{
+        {"who", who.name.empty() ? std::string("unauthenticated") : who.name},
+        {"from", remote},
+        {"what", std::string(what)}};
+    say_(allowed ? LogNotice::info("audit: request allowed", fields)
+                 : LogNotice::warning("audit: request denied", fields));
   }
 }
 
@@ -193,8 +200,8 @@ void Gate::tell_untold() {
   const std::size_t refused = untold(refused_this_minute_);
   const std::size_t allowed = untold(allowed_this_minute_);
   if (refused + allowed > 0) {
-    say_("audit: in the last minute " + std::to_string(refused) +
-         " more requests were denied and " + std::to_string(allowed) + " more allowed");
+    say_(LogNotice::warning("audit: lines suppressed in the last minute",
+                            {{"denied", refused}, {"allowed", allowed}}));
   }
   minute_began_us_ = now_us_;
 }

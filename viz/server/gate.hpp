@@ -1,6 +1,7 @@
 #pragma once
 
 #include "net/http/message.hpp"
+#include "viz/log_notice.hpp"
 #include "viz/server/tokens.hpp"
 
 #include <cstdint>
@@ -30,7 +31,7 @@ class Gate {
   // Of refusals, and apart from them of what was allowed; further ones are counted.
   static constexpr std::size_t lines_per_minute_max = 60;
 
-  using Say = std::function<void(const std::string&)>;
+  using Say = NoticeLogger;
 
   // Browsers send a cookie to every port of a machine, so `port` is part of its name.
   Gate(std::string token_file, std::uint16_t port, Say say, std::int64_t now_us);

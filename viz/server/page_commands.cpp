@@ -70,7 +70,7 @@ CommandOrRefusal write_line(const json::object& wish,
   }
   std::string endpoints = endpoints_for(view, nodes);
   if (endpoints.empty()) {
-    return bad_request("vizor knows no node that it may write to; " + std::string(how_to_name));
+    return bad_request("no node is available for writes; " + std::string(how_to_name));
   }
   // The client reads @x as the file x, and @@x as the text @x.
   const std::string escape = value.starts_with('@') ? "@" : "";

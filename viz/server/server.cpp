@@ -37,10 +37,14 @@ HttpServerOptions http_options(const VizorOptions& options) {
   http.goes_first = [](const std::string& path) {
     return path == "/livez" || path == "/metrics" || path == "/api/status";
   };
-  http.say = options.say;
+  http.say = [log = options.say](const std::string& detail) {
+    log(LogNotice::warning("HTTP server problem", {{"detail", detail}}));
+  };
   http.certificates = options.certificates;
   if (leave_files_free(http, options.files_max)) {
-    options.say(few_connections_sentence(http, options.files_max));
+    options.say(
+        LogNotice::warning("open file limit restricts client connections",
+                           {{"detail", few_connections_sentence(http, options.files_max)}}));
   }
   http.websocket.message_bytes_max = 4096;
   http.websocket.buffered_bytes_max = 4 * Subscriber::message_bytes_max;
@@ -123,8 +127,8 @@ std::unique_ptr<EventFiles> VizorServer::State::open_store(Ingest& ingest) {
   // More would not fit into the record anyway.
   const std::uint64_t documents = restore(*files, options.journal.bytes_max, ingest, record);
   if (documents > 0) {
-    options.say("loaded " + std::to_string(documents) + " stored events from " +
-                options.store->directory);
+    options.say(LogNotice::info("loaded stored events",
+                                {{"count", documents}, {"directory", options.store->directory}}));
   }
   return files;
 }

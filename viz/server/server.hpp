@@ -2,6 +2,7 @@
 
 #include "core/types.hpp"
 #include "viz/check/recorded.hpp"
+#include "viz/log_notice.hpp"
 #include "viz/record/files.hpp"
 #include "viz/record/journal.hpp"
 #include "viz/server/classroom.hpp"
@@ -58,7 +59,7 @@ struct VizorOptions {
   // Lessons, whose cluster is commanded instead; empty: there are none.
   OpenClassroom open_classroom;
   // Sentences for the operator.
-  std::function<void(const std::string&)> say = [](const std::string&) {};
+  NoticeLogger say = [](const LogNotice&) {};
 };
 
 // Collects events at `POST /log` and `POST /ingest`, from Beats agents, from a container engine and

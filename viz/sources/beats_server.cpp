@@ -317,8 +317,11 @@ struct BeatsServer::State : std::enable_shared_from_this<State> {
     sessions.erase(id);
     if (!why.empty() && told < told_max) {
       ++told;
-      world.say("the Beats agent at " + name + " was disconnected: " + why +
-                (told == told_max ? " (further disconnects are not logged)" : ""));
+      world.say(LogNotice::warning(
+          "disconnected Beats agent",
+          {{"agent", name},
+           {"error", why},
+           {"detail", std::string(told == told_max ? "further disconnects are not logged" : "")}}));
     }
   }
 

@@ -98,7 +98,7 @@ void DockerCollector::State::follow_events() {
       UnixGetHandlers{.on_bytes = [this](unsigned, std::string_view) { round_in(round_soon); },
                       .on_end =
                           [this](unsigned, const std::string& why) {
-                            lose(why.empty() ? "it closed its event stream" : why);
+                            lose(why.empty() ? "event stream closed" : why);
                           }});
 }
 
@@ -121,12 +121,15 @@ void DockerCollector::State::lose(const std::string& why) {
   }
   if (!told_of_failure) {
     told_of_failure = true;
-    world.say("the container engine at " + options.socket + " is unavailable: " + why +
-              "; vizor keeps retrying");
+    world.say(LogNotice::warning("container engine is unavailable; retrying",
+                                 {{"socket", options.socket}, {"error", why}}));
   } else if (failures == failures_before_hint) {
-    world.say("the container engine at " + options.socket + " is still unavailable: " + why +
-              "; if the engine has restarted and vizor runs in a container, the mounted socket is "
-              "stale: restart vizor");
+    world.say(LogNotice::warning("container engine is still unavailable",
+                                 {{"socket", options.socket},
+                                  {"error", why},
+                                  {"hint",
+                                   "if the engine has restarted and vizor runs in a container, the "
+                                   "mounted socket is stale: restart vizor"}}));
   }
   const auto doublings = std::min<std::size_t>(failures++, 6);
   const Duration delay = std::min(reconnect_max, reconnect_min * (1 << doublings));
@@ -258,8 +261,9 @@ void DockerCollector::State::end_round() {
   for (const std::string& id : std::exchange(to_open, {})) {
     if (open >= options.containers_max) {
       if (!std::exchange(told_of_limit, true)) {
-        world.say("vizor follows at most " + std::to_string(options.containers_max) +
-                  " containers; " + containers[id].name + " is skipped");
+        world.say(LogNotice::warning(
+            "too many containers; skipping",
+            {{"container", containers[id].name}, {"limit", options.containers_max}}));
       }
       containers[id].opened_for.clear();
       continue;
@@ -270,7 +274,8 @@ void DockerCollector::State::end_round() {
   failures = 0;
   if (std::exchange(told_of_failure, false) || !std::exchange(told_of_start, true)) {
     told_of_start = true;
-    world.say("vizor follows the container engine at " + options.socket + " (API " + version + ")");
+    world.say(LogNotice::info("connected to container engine",
+                              {{"socket", options.socket}, {"api_version", version}}));
   }
   round_in(round_again ? round_soon : options.list_every);
 }

@@ -136,7 +136,8 @@ void DockerCollector::State::tell(const std::string& id,
                         .text = "vizor: " + sentence};
   merge.put(id, line.time_ns, document_of(id, container, line), world.now_us());
   merge.close(id);
-  world.say(container.name + ": " + sentence);
+  world.say(LogNotice::warning("cannot read container log",
+                               {{"container", container.name}, {"error", sentence}}));
 }
 
 void DockerCollector::State::flush_tail(const std::string& id) {

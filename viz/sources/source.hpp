@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/json_text.hpp"
+#include "viz/log_notice.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -25,8 +26,8 @@ struct SourceWorld {
   // same documents are to be brought again later, and nothing more is to be read until they are
   // taken.
   std::function<bool(std::string documents, std::function<void()> done)> deliver;
-  // A sentence for the operator.
-  std::function<void(const std::string&)> say;
+  // Writes a line to vizor's log.
+  NoticeLogger say;
   std::function<std::int64_t()> now_us;
 };
 

@@ -57,7 +57,7 @@ std::string TailFile::open() {
     }
     if (!opened_before_ && told_.empty()) {
       told_ = "missing";
-      say_(path_ + " does not exist yet; waiting for it");
+      say_(LogNotice::info("waiting for file to appear", {{"file", path_}}));
     }
     return {};
   }
@@ -87,13 +87,14 @@ void TailFile::begin_reading() {
                      std::cmp_less_equal(facts.st_size, past_bytes_max_);
   offset_ = whole ? 0 : static_cast<std::uint64_t>(facts.st_size) - past_bytes_max_;
   if (!whole && ::lseek(descriptor_, static_cast<off_t>(offset_), SEEK_SET) >= 0) {
-    say_(name_of(path_) + " is larger than vizor's event log; reading from byte " +
-         std::to_string(offset_) + " onward");
+    say_(LogNotice::warning(
+        "file is larger than the event log; skipping its beginning",
+        {{"file", name_of(path_)}, {"offset", static_cast<std::uint64_t>(offset_)}}));
   }
   lines_.begin(offset_, offset_ > 0);
   head_.clear();
   if (!std::exchange(told_, {}).empty()) {
-    say_(name_of(path_) + " now exists");
+    say_(LogNotice::info("file appeared", {{"file", name_of(path_)}}));
   }
   opened_before_ = true;
 }
@@ -144,7 +145,8 @@ bool TailFile::read(std::int64_t now_us, std::vector<TailLine>& out) {
 // Once, until it is another one.
 void TailFile::tell_trouble(const std::string& wrong) {
   if (std::exchange(told_, wrong) != wrong) {
-    say_("cannot read " + name_of(path_) + ": " + wrong + "; retrying");
+    say_(LogNotice::warning("cannot read file; retrying",
+                            {{"file", name_of(path_)}, {"error", wrong}}));
   }
 }
 
@@ -161,7 +163,7 @@ void TailFile::look(std::int64_t now_us, std::vector<TailLine>& out) {
   if (is_standard_input(path_)) {
     lines_.finish(out);
     ended_ = true;
-    say_("standard input was closed; the events received so far remain available");
+    say_(LogNotice::info("standard input was closed; received events remain available"));
   } else if (!is_regular_) {
     lines_.finish(out);  // a named pipe: the next program may open it
   } else if (!is_replaced()) {
@@ -183,7 +185,8 @@ void TailFile::begin_again(std::vector<TailLine>& out) {
   offset_ = 0;
   head_.clear();
   ++begun_;
-  say_(name_of(path_) + " was truncated; reading it from the beginning");
+  say_(LogNotice::info("file was truncated; reading from the beginning",
+                       {{"file", name_of(path_)}}));
 }
 
 // It may have grown again beyond where it was read to: then its beginning is another one.
@@ -210,9 +213,10 @@ void TailFile::say_of_cut(const std::vector<TailLine>& lines, std::size_t from) 
   for (std::size_t at = from; at < lines.size() && !told_of_cut_; ++at) {
     if (lines[at].cut) {
       told_of_cut_ = true;
-      say_(name_of(path_) + ": the line at byte " + std::to_string(lines[at].offset) +
-           " is longer than " + std::to_string(TailLines::line_bytes_max) +
-           " bytes; this line and other long lines are truncated");
+      say_(LogNotice::warning("truncating long lines",
+                              {{"file", name_of(path_)},
+                               {"offset", static_cast<std::uint64_t>(lines[at].offset)},
+                               {"limit_bytes", std::uint64_t{TailLines::line_bytes_max}}}));
     }
   }
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "viz/log_notice.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -54,7 +56,7 @@ class TailFile {
   static constexpr std::size_t head_bytes_max = 256;
 
   // Takes a sentence for the operator.
-  using Say = std::function<void(const std::string&)>;
+  using Say = NoticeLogger;
 
   // "-" is the standard input. Of a file that is longer than `past_bytes_max` so much of its end is
   // read. Throws std::runtime_error that says why the file cannot be read; one that is not there is

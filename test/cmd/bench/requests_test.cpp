@@ -93,8 +93,9 @@ TEST_CASE("wrong flags of bench are explained, and belong to it alone") {
                        "-distribution: \"zipp\" is not one of uniform, zipf, sequential",
                        BadUsage);
   CHECK_THROWS_AS(bench_options({"-duration", "10"}), BadUsage);
-  CHECK_THROWS_WITH_AS(
-      bench_options({"-api", "etcd", "-sessions"}), "-sessions: etcd has none", BadUsage);
+  CHECK_THROWS_WITH_AS(bench_options({"-api", "etcd", "-sessions"}),
+                       "-sessions cannot be used with -api etcd",
+                       BadUsage);
   CHECK_THROWS_AS(parse_client_options({"get", "user", "-rate", "5"},
                                        [](const std::string&) { return std::nullopt; }),
                   BadUsage);

@@ -134,7 +134,8 @@ TEST_CASE("errors are counted by class, and another endpoint is taken after a re
   test::ServerThread stranger;
   const BenchResult elsewhere =
       run_bench({.connections = 1, .count = 2}, world_of({stranger.port()}));
-  CHECK(elsewhere.errors == decltype(elsewhere.errors){{"200 of no graftd node", 2}});
+  CHECK(elsewhere.errors ==
+        decltype(elsewhere.errors){{"200 from a server that is not graftd", 2}});
 }
 
 TEST_CASE("what a run has written is deleted, also when that is refused at first") {

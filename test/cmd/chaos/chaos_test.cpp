@@ -267,7 +267,7 @@ TEST_CASE("status tells what the kernel counted") {
   CHECK(shell({"status"}) == 0);
   CHECK(
       shell.out ==
-      "a  delay 1s to everybody on eth0, until cleared, matched 7 packets, dropped 2, queued 1\n");
+      "a  delay 1s to all hosts on eth0, until cleared, matched 7 packets, dropped 2, queued 1\n");
   CHECK(shell({"status", "-json"}) == 0);
   const auto faults = boost::json::parse(shell.out).at("faults").as_array();
   REQUIRE(faults.size() == 1);

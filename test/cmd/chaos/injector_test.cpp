@@ -20,7 +20,7 @@ TEST_CASE("a fault stays until it is cleared, and says how") {
   Bench bench;
   CHECK(bench.apply(delay()) == Exit::done);
   CHECK(bench.host.log.size() == 3);
-  CHECK(contains(bench.out.str(), "fault 7f3a: delay 200ms to everybody on eth0"));
+  CHECK(contains(bench.out.str(), "fault 7f3a: delay 200ms to all hosts on eth0"));
   CHECK(contains(bench.out.str(), "graftd chaos clear 7f3a"));
   CHECK(contains(bench.out.str(), "tc qdisc del dev eth0 root handle 6a10:"));
   REQUIRE(bench.records().size() == 1);
@@ -144,7 +144,7 @@ TEST_CASE("nothing changed, so a failing change leaves the earlier fault in forc
       {.words = "handle 6a11:", .outcome = {.status = 2, .err = "Error: something new."}}};
   CHECK(contains(bench.refusal(delay("7f3a", "50ms")).second, "earlier fault remains active"));
   REQUIRE(bench.records().size() == 1);
-  CHECK(describe(bench.records()[0].fault) == "delay 200ms to everybody on eth0");
+  CHECK(describe(bench.records()[0].fault) == "delay 200ms to all hosts on eth0");
 }
 
 TEST_CASE("a classifier that the kernel lacks is replaced by the next") {

@@ -156,6 +156,28 @@ TEST_CASE("members that come, vote, move and go") {
   CHECK(node.told().empty());
 }
 
+TEST_CASE("a rejoin that is committed with its promotion is logged as two steps") {
+  Teller node;
+  Configuration members = configuration_of({"node0", "node1", "node2"});
+  members.members[{"node2"}].directory.value = 1;
+  node.happens(committed(4, members));
+  members.members[{"node2"}].directory.value = 2;
+  node.happens(committed(5, members));
+  CHECK(node.told() ==
+        "member rejoined with an empty data directory member=node2 role=learner "
+        "voters=node0,node1\n"
+        "member promoted member=node2 voters=node0,node1,node2\n");
+}
+
+TEST_CASE("a member's first address is not logged as a change") {
+  Teller node;
+  Configuration restored = configuration_of({"node0"});
+  restored.members[{"node0"}].raft_address.clear();
+  node.news.begin(restored, Index{3}, node.now());
+  node.happens(committed(4, configuration_of({"node0"})));
+  CHECK(node.told() == "member address recorded member=node0 address=node0:12000 voters=node0\n");
+}
+
 TEST_CASE("what the log tells of earlier days is no news") {
   const auto told_by = [](Index known) {
     Teller node(known);

@@ -63,11 +63,11 @@ void check_talk(const std::string& name) {
   service.tell_ready();
   CHECK(manager.heard() == "READY=1");
   service.look(following("node1"));
-  CHECK(manager.heard() == "STATUS=follows node1 in term 5");
+  CHECK(manager.heard() == "STATUS=following node1 in term 5");
   service.look(following("node1"));
   CHECK(manager.heard() == "nothing");
   service.tell_stopping();
-  CHECK(manager.heard() == "STOPPING=1\nSTATUS=ending");
+  CHECK(manager.heard() == "STOPPING=1\nSTATUS=shutting down");
 }
 
 }  // namespace
@@ -87,13 +87,13 @@ TEST_CASE("the watchdog is fed when this process is the one that is watched") {
   ServiceManager watched(
       variables({{"NOTIFY_SOCKET", name}, {"WATCHDOG_USEC", "3000000"}, {"WATCHDOG_PID", pid}}));
   watched.look(following("node1"));
-  CHECK(manager.heard() == "WATCHDOG=1\nSTATUS=follows node1 in term 5");
+  CHECK(manager.heard() == "WATCHDOG=1\nSTATUS=following node1 in term 5");
   watched.look(following("node1"));
   CHECK(manager.heard() == "WATCHDOG=1");
   ServiceManager child(
       variables({{"NOTIFY_SOCKET", name}, {"WATCHDOG_USEC", "3000000"}, {"WATCHDOG_PID", "1"}}));
   child.look(following("node1"));
-  CHECK(manager.heard() == "STATUS=follows node1 in term 5");
+  CHECK(manager.heard() == "STATUS=following node1 in term 5");
 }
 
 TEST_CASE("nobody who listens is no trouble") {

@@ -74,11 +74,11 @@ class VizorLogin(unittest.TestCase):
             self.assertLess(took, 1)
 
             told = pathlib.Path(vizor.errors).read_text(encoding="utf-8")
-            self.assertIn("nobody can log in until you run: graftd vizor token", told)
-            self.assertRegex(told, r"audit: viewer from 127.0.0.1:\d+ was denied /api/command")
-            self.assertRegex(told, r"audit: commander from 127.0.0.1:\d+ was allowed client put")
-            self.assertEqual(told.count("was denied a request: cross-origin request"), 12)
-            self.assertIn("was denied a connection: the remote side does not use TLS", told)
+            self.assertIn('warning: no token allows logging in hint="run graftd vizor token', told)
+            self.assertRegex(told, r"warning: audit: request denied who=viewer from=127.0.0.1:\d+ what=\"?/api/command")
+            self.assertRegex(told, r'info: audit: request allowed who=commander from=127.0.0.1:\d+ what="client put')
+            self.assertEqual(told.count('what="a request: cross-origin request'), 12)
+            self.assertRegex(told, 'request denied .* what="a connection: the remote side does not use TLS')
             self.assertNotRegex(told, f"{send}|{command}|{look}")
 
     def test_a_token_in_a_url_is_sent_and_never_told(self):

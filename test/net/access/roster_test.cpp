@@ -62,7 +62,7 @@ TEST_CASE("what is removed leaves nothing that a new one of its name would inher
   CHECK(!set_password(roster, "ann", "another"));
   CHECK(roster.tokens.empty());
   const std::string told = differences_of(shop(), roster);
-  CHECK(told.find("removed token 1 of till") != std::string::npos);
+  CHECK(told.find("removed token 1 for user till") != std::string::npos);
   CHECK(told.find("hash") == std::string::npos);
 }
 

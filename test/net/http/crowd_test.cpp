@@ -158,7 +158,7 @@ TEST_CASE("refusals are told at once, and then once a minute with their number")
   CHECK(told == std::vector<std::string>{"an HTTP client was refused: full"});
   refusals.add("full", say, start + std::chrono::seconds(60));
   REQUIRE(told.size() == 2);
-  CHECK(told.back() == "an HTTP client was refused: full; so were 59 others since this was told");
+  CHECK(told.back() == "an HTTP client was refused: full; 59 more since the last report");
 }
 
 TEST_CASE("HTTP leaves files to peers and the disk, however few there are") {

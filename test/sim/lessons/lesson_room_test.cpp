@@ -29,7 +29,7 @@ struct World {
                          boost::asio::post(loop, done);
                          return true;
                        },
-                   .say = [](const std::string&) {},
+                   .say = [](const graftd::viz::LogNotice&) {},
                    .now_us = [this] { return now_us; }}};
 
   void pass(Duration time) {

@@ -2,6 +2,7 @@
 #include "cmd/cli/machine.hpp"
 #include "cmd/cli/values.hpp"
 #include "cmd/subcommands.hpp"
+#include "cmd/vizor/vizor_log.hpp"
 #include "test/sim/broken.hpp"
 #include "test/sim/lessons/lesson_room.hpp"
 #include "viz/server/server.hpp"
@@ -46,13 +47,11 @@ viz::VizorOptions options_of(const LessonWords& words) {
               [](boost::asio::io_context& loop, viz::SourceWorld world) {
                 return std::make_unique<sim::LessonRoom>(loop, std::move(world));
               },
-          .say =
-              [](const std::string& sentence) {
-                std::cerr << "graftd vizor lessons: " << sentence << std::endl;
-              }};
+          .say = log_vizor_notice};
 }
 
 int serve(const viz::VizorOptions& options) {
+  start_log("vizor", LogLevel::info);
   boost::asio::io_context loop(1);
   viz::VizorServer server(loop, options);
   server.listen();

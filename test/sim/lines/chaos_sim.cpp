@@ -28,10 +28,11 @@ struct Words {
 void declare(CLI::App& app, Words& words) {
   constexpr std::int64_t seconds_max = 600;
   app.set_help_flag();
-  app.add_option("--seed", words.seed, "which run (default 1)");
-  app.add_option("--seconds", words.seconds, "simulated time with faults, 1 to 600 (default 20)")
+  app.add_option("--seed", words.seed, "random seed (default 1)");
+  app.add_option(
+         "--seconds", words.seconds, "seconds of simulated fault injection, 1 to 600 (default 20)")
       ->check(CLI::Range(std::int64_t{1}, seconds_max));
-  app.add_option("--events", words.events, "write the event lines here")->type_name("FILE");
+  app.add_option("--events", words.events, "write events to FILE")->type_name("FILE");
 }
 
 std::ofstream open_events(const std::string& file) {
@@ -62,7 +63,7 @@ int play(const Words& words) {
     file.write(events);
     events.flush();
     if (!events) {
-      throw std::runtime_error("cannot write " + words.events + ": is the disk full?");
+      throw std::runtime_error("cannot write " + words.events + "; check the free disk space");
     }
   }
   std::cout << "seed " << words.seed << ": " << sim::describe(plan) << "\n"
@@ -73,7 +74,7 @@ int play(const Words& words) {
   }
   std::cout << "\n";
   if (!result.broken.empty()) {
-    std::cout << "broken: " << result.broken << "\n";
+    std::cout << "check failed: " << result.broken << "\n";
   }
   return result.broken.empty() ? 0 : 1;
 }
@@ -85,11 +86,11 @@ Manual chaos_sim_manual() {
   CLI::App app;
   declare(app, words);
   return {.name = "sim",
-          .summary = "play a cluster with faults in a deterministic simulator",
+          .summary = "simulate a cluster with faults, deterministically",
           .text =
-              "The same seed and length give the same run. With -events the run is written as "
-              "event lines, in the order in which all happened, for `graftd vizor check FILE`, "
-              "or to watch it: `graftd vizor replay FILE`.",
+              "The same -seed and -seconds produce the same run. -events writes the events in "
+              "chronological order. Check them with `graftd vizor check FILE` or view them with "
+              "`graftd vizor replay FILE`.",
           .flags = flag_texts(app),
           .of_its_own = true,
           .examples =
@@ -108,7 +109,8 @@ int chaos_sim_main(std::vector<std::string> arguments) {
     return 0;
   }
   if (!parsed.positionals.empty()) {
-    throw BadUsage("chaos sim takes flags only; \"" + parsed.positionals.front() + "\" is none");
+    throw BadUsage("unexpected argument \"" + parsed.positionals.front() +
+                   "\"; chaos sim takes flags only");
   }
   return play(words);
 }

@@ -1,6 +1,7 @@
 #include "viz/record/files.hpp"
 
 #include "test/viz/fixture.hpp"
+#include "test/viz/notice_text.hpp"
 
 #include <boost/json/array.hpp>
 #include <doctest/doctest.h>
@@ -218,8 +219,9 @@ TEST_CASE("a directory that cannot be used is named") {
 TEST_CASE("a full disk costs what does not fit, is told once, and is forgotten when it is over") {
   const Directory directory;
   std::vector<std::string> said;
-  EventFiles files({.directory = directory.text,
-                    .say = [&](const std::string& sentence) { said.push_back(sentence); }});
+  EventFiles files({.directory = directory.text, .say = [&](const graftd::viz::LogNotice& notice) {
+                      said.push_back(notice_text(notice));
+                    }});
   const std::string document = "\"" + std::string(998, 'x') + "\"";
   {
     const FullDisk full(2500);
@@ -230,11 +232,11 @@ TEST_CASE("a full disk costs what does not fit, is told once, and is forgotten w
   }
   CHECK(files.lost() == 3);
   REQUIRE(said.size() == 1);
-  CHECK(said[0].find("cannot store events in " + directory.text) == 0);
+  CHECK(said[0].find("cannot store events; continuing in memory directory=" + directory.text) == 0);
   files.append("\"after\"", "", 6);
   files.close(6);
   REQUIRE(said.size() == 2);
-  CHECK(said[1].find("3 lines were not stored") != std::string::npos);
+  CHECK(said[1].ends_with(" lost_lines=3"));
   // Nothing is left of the line that was cut off.
   CHECK(kept(files) ==
         std::vector<std::string>{"0  " + document, "1  " + document, "6  \"after\""});

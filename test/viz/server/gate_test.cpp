@@ -2,6 +2,7 @@
 
 #include "net/base64.hpp"
 #include "net/secret.hpp"
+#include "test/viz/notice_text.hpp"
 #include "test/viz/server/fixture.hpp"
 #include "viz/server/route_table.hpp"
 
@@ -41,7 +42,10 @@ struct OwnGate : TokenFile {
   }
 
   std::vector<std::string> said;
-  Gate gate{path, 1, [this](const std::string& sentence) { said.push_back(sentence); }, 0};
+  Gate gate{path,
+            1,
+            [this](const graftd::viz::LogNotice& notice) { said.push_back(notice_text(notice)); },
+            0};
 };
 
 std::string request_to(const viz::Route& route, const std::string& header) {
@@ -167,7 +171,8 @@ TEST_CASE_FIXTURE(OwnGate, "a login ends") {
 TEST_CASE_FIXTURE(OwnGate, "a wrong line is told by its number, and the others count") {
   write("# people\nbob view secret-bob\n" + line("ada", Right::look));
   gate.advance(Gate::read_every_us);
-  CHECK(said.back().ends_with(": 1; line 2 is not NAME PERMISSION SHA256 and is ignored"));
+  CHECK(said.back().ends_with(" line=2 hint=use NAME PERMISSION SHA256"));
+  CHECK(said.at(said.size() - 2).ends_with(" count=1"));
   CHECK(gate.log_in({}, "secret-ada"));
   CHECK_FALSE(gate.log_in({}, "secret-bob"));
 }
@@ -178,12 +183,11 @@ TEST_CASE_FIXTURE(OwnGate, "a flood of refusals is counted, and hides no login")
     gate.log_in({.remote = "10.0.0.9:5"}, "guess");
   }
   CHECK(said.size() == Gate::lines_per_minute_max);
-  CHECK(said.back() == "audit: an unauthenticated client from 10.0.0.9:5 was denied /login");
+  CHECK(said.back() == "audit: request denied who=unauthenticated from=10.0.0.9:5 what=/login");
   logged_in("ada");
-  CHECK(said.back() == "audit: ada from 10.0.0.1:5 was allowed /login");
+  CHECK(said.back() == "audit: request allowed who=ada from=10.0.0.1:5 what=/login");
   gate.advance(60'000'000);
-  CHECK(said.back() ==
-        "audit: in the last minute 940 more requests were denied and 0 more allowed");
+  CHECK(said.back() == "audit: lines suppressed in the last minute denied=940 allowed=0");
   CHECK(gate.refusals() == 1000);
 }
 

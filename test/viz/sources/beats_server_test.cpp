@@ -2,6 +2,7 @@
 
 #include "test/net/http/fixture.hpp"
 #include "test/net/loop_thread.hpp"
+#include "test/viz/notice_text.hpp"
 #include "test/viz/sources/beats_fixture.hpp"
 
 #include <boost/asio/post.hpp>
@@ -33,9 +34,9 @@ class Receiver {
                                return take(documents, std::move(done));
                              },
                          .say =
-                             [this](const std::string& sentence) {
+                             [this](const graftd::viz::LogNotice& notice) {
                                const std::lock_guard lock(mutex_);
-                               said_ += sentence + "\n";
+                               said_ += notice_text(notice) + "\n";
                              },
                          .now_us = {}});
     port = server_->port();
@@ -163,7 +164,7 @@ TEST_CASE("what breaks the protocol is cut off with a sentence") {
     while (!agent.receive(6).empty()) {
     }
     CHECK(agent.at_end());
-    CHECK(receiver.said().find("was disconnected") != std::string::npos);
+    CHECK(receiver.said().find("disconnected Beats agent") != std::string::npos);
   }
 }
 

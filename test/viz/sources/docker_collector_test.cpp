@@ -1,6 +1,7 @@
 #include "viz/sources/docker_collector.hpp"
 
 #include "test/viz/fixture.hpp"
+#include "test/viz/notice_text.hpp"
 #include "test/viz/sources/fake_docker.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -43,7 +44,10 @@ class Follower {
                              [this](const std::string& documents, std::function<void()> done) {
                                return take(documents, std::move(done));
                              },
-                         .say = [this](const std::string& sentence) { said += sentence + "\n"; },
+                         .say =
+                             [this](const graftd::viz::LogNotice& notice) {
+                               said += notice_text(notice) + "\n";
+                             },
                          .now_us =
                              [] {
                                return std::chrono::duration_cast<std::chrono::microseconds>(
@@ -108,7 +112,7 @@ TEST_CASE("labelled containers are followed, each in its own framing") {
   engine.write(b, start_ns + 5, "later\r\n");
   REQUIRE(follower.until_lines(4));
   CHECK(follower.lines.back() == "node1 stdout later");
-  CHECK(follower.said.find("API 1.41") != std::string::npos);
+  CHECK(follower.said.find("api_version=1.41") != std::string::npos);
   for (const std::string& request : engine.requests()) {
     CHECK((request == "/version" || request.starts_with("/v1.41/")));
   }
@@ -169,7 +173,7 @@ TEST_CASE("an engine that goes away and comes back costs nothing" * doctest::tes
   CHECK(follower.lines.size() == 200);
   CHECK(std::set<std::string>(follower.lines.begin(), follower.lines.end()).size() == 200);
   CHECK(std::is_sorted(follower.lines.begin(), follower.lines.end()) == false);
-  CHECK(follower.said.find("keeps retrying") == follower.said.rfind("keeps retrying"));
+  CHECK(follower.said.find("; retrying") == follower.said.rfind("; retrying"));
   CHECK(follower.said.find("restart vizor") == follower.said.rfind("restart vizor"));
 }
 
@@ -258,7 +262,7 @@ TEST_CASE("containers beyond the limit are left out, and that is said") {
   engine.write(b, start_ns, "b\n");
   Follower follower(engine, [](DockerOptions& options) { options.containers_max = 1; });
   REQUIRE(follower.until_lines(1));
-  CHECK(follower.said.find("follows at most") != std::string::npos);
+  CHECK(follower.said.find("too many containers") != std::string::npos);
   engine.stop_container(a);
   engine.remove(a);
   REQUIRE(follower.until_lines(2));

@@ -55,7 +55,7 @@ class Collected {
         4 << 20,
         {.deliver = [this](std::string documents,
                            std::function<void()> done) { return take(documents, std::move(done)); },
-         .say = [](const std::string&) {},
+         .say = [](const graftd::viz::LogNotice&) {},
          .now_us = [] { return now_us; }});
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
     const auto came = [&] {

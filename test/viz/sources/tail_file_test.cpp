@@ -1,5 +1,7 @@
 #include "viz/sources/tail_file.hpp"
 
+#include "test/viz/notice_text.hpp"
+
 #include <doctest/doctest.h>
 
 #include <cstdlib>
@@ -38,7 +40,9 @@ class Followed {
   // Everything that is there now.
   std::string read(std::int64_t now_us = 0) {
     if (!file_) {
-      file_.emplace(path(), past_bytes_max_, [this](const std::string& it) { said += it + "\n"; });
+      file_.emplace(path(), past_bytes_max_, [this](const graftd::viz::LogNotice& it) {
+        said += notice_text(it) + "\n";
+      });
     }
     lines.clear();
     while (file_->read(now_us, lines)) {
@@ -79,10 +83,10 @@ TEST_CASE("a file that is not there is waited for") {
   Followed log;
   CHECK(log.read().empty());
   CHECK(log.read().empty());
-  CHECK(log.said == log.path() + " does not exist yet; waiting for it\n");
+  CHECK(log.said == "waiting for file to appear file=" + log.path() + "\n");
   log.write("one\n");
   CHECK(log.read() == "one|");
-  CHECK(log.said.ends_with(log.path() + " now exists\n"));
+  CHECK(log.said.ends_with("file appeared file=" + log.path() + "\n"));
 }
 
 TEST_CASE("over a renaming no line is lost, nor one that is written late to the old file") {
@@ -112,7 +116,7 @@ TEST_CASE("a file that is emptied is read from its beginning again") {
   CHECK(log.read() == "torn|2|");
   CHECK(log.lines.at(1).offset == 0);
   CHECK(log.begun() == 1);
-  CHECK(log.said == log.path() + " was truncated; reading it from the beginning\n");
+  CHECK(log.said == "file was truncated; reading from the beginning file=" + log.path() + "\n");
 }
 
 TEST_CASE("a file that was emptied and is longer again is known by its beginning") {
@@ -150,9 +154,7 @@ TEST_CASE("a line that is too long is cut, said once, and harms no other") {
   CHECK_FALSE(log.lines[2].cut);
   CHECK(log.lines[2].offset == 4 + huge.size() + 1);
   CHECK(log.lines[4].text == "three");
-  CHECK(log.said == log.path() +
-                        ": the line at byte 4 is longer than 524288 bytes; this line and other "
-                        "long lines are truncated\n");
+  CHECK(log.said == "truncating long lines file=" + log.path() + " offset=4 limit_bytes=524288\n");
 }
 
 TEST_CASE("of a file that is longer than what is kept only the end is read") {
@@ -160,14 +162,15 @@ TEST_CASE("of a file that is longer than what is kept only the end is read") {
   log.write("one\ntwo\nthree\nfour\n");
   CHECK(log.read() == "four|");
   CHECK(log.lines.at(0).offset == 14);
-  CHECK(log.said == log.path() + " is larger than vizor's event log; reading from byte 9 onward\n");
+  CHECK(log.said == "file is larger than the event log; skipping its beginning file=" + log.path() +
+                        " offset=9\n");
 }
 
 TEST_CASE("what cannot be read is refused with a reason") {
   Followed log;
   const auto refusal_of = [&](const std::string& path) -> std::string {
     try {
-      const TailFile file(path, 1, [](const std::string&) {});
+      const TailFile file(path, 1, [](const graftd::viz::LogNotice&) {});
     } catch (const std::runtime_error& refusal) {
       return refusal.what();
     }
@@ -191,11 +194,10 @@ TEST_CASE("a file that is replaced by what cannot be read is tried on, and that 
   CHECK(log.read(TailFile::renamed_quiet_us).empty());
   CHECK(log.read(TailFile::renamed_quiet_us).empty());
   CHECK(log.read(TailFile::renamed_quiet_us).empty());
-  CHECK(log.said == "cannot read " + log.path() +
-                        ": it is a directory; specify the program's log file; "
-                        "retrying\n");
+  CHECK(log.said == "cannot read file; retrying file=" + log.path() +
+                        " error=it is a directory; specify the program's log file\n");
   files::remove(log.path());
   log.write("two\n");
   CHECK(log.read(TailFile::renamed_quiet_us) == "two|");
-  CHECK(log.said.ends_with(log.path() + " now exists\n"));
+  CHECK(log.said.ends_with("file appeared file=" + log.path() + "\n"));
 }

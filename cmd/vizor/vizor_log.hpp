@@ -1,0 +1,21 @@
+#pragma once
+
+#include "cmd/log/log.hpp"
+#include "viz/log_notice.hpp"
+
+namespace graftd {
+
+// Writes a message from viz/ to the log. Call start_log() first.
+inline void log_vizor_notice(const viz::LogNotice& notice) {
+  LogMessage message{notice.text};
+  for (const viz::LogNotice::Field& field : notice.fields) {
+    message.fields.emplace_back(field.key, field.value);
+    message.fields.back().is_number = field.is_number;
+  }
+  log_at(notice.level == viz::LogNotice::Level::info   ? LogLevel::info
+         : notice.level == viz::LogNotice::Level::warn ? LogLevel::warn
+                                                       : LogLevel::error,
+         message);
+}
+
+}  // namespace graftd
