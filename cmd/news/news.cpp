@@ -35,6 +35,7 @@ News::News(NodeId self, Patience patience, Pace::Say say)
 
 void News::begin(const Configuration& members, Index index, Instant now) {
   members_index_ = index;
+  current_voters_ = members.voters().size();
   joined_ = index.value > 0 && members.contains(self_);
   follow(members, now);
 }
@@ -60,7 +61,7 @@ void News::on(const event::RoleChange& change, const Event& event) {
     ordered_ = change.why == "transfer";
   }
   if (change.to == "leader") {
-    const std::size_t voters = std::max(members_.voters().size(), change.votes.size());
+    const std::size_t voters = std::max(current_voters_, change.votes.size());
     const LogMessage message{
         "elected leader",
         {{"term", event.term.value},
@@ -106,6 +107,9 @@ void News::tell_leader(const NodeId& leader, LogMessage message, const Event& ev
 }
 
 void News::on(const event::ConfigurationChange& change, const Event& event) {
+  if (change.phase != "committed") {
+    current_voters_ = change.configuration.voters().size();
+  }
   if (change.phase != "committed" || change.index <= members_index_) {
     return;
   }

@@ -95,8 +95,9 @@ class News {
   Patience patience_;
   Pace pace_;
   Configuration members_;
-  Index members_index_;  // of the log entry that they came with
-  bool joined_ = false;  // before, a log tells who came and went in earlier days
+  std::size_t current_voters_ = 0;  // in the newest configuration, which need not be committed
+  Index members_index_;             // of the log entry that they came with
+  bool joined_ = false;             // before, a log tells who came and went in earlier days
   std::map<NodeId, Peer> peers_;
 
   std::optional<NodeId> leader_;     // the last one

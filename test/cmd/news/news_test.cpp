@@ -107,6 +107,16 @@ TEST_CASE("who leads is told with the reason") {
   CHECK(node.told().starts_with("stepped down as leader reason=quorum-lost"));
 }
 
+TEST_CASE("votes are counted against a configuration that is not committed yet") {
+  Teller node;
+  event::ConfigurationChange change =
+      committed(4, configuration_of({"node0", "node1", "node2", "node3"}));
+  change.phase = "appended";
+  node.happens(change);
+  node.happens(role("candidate", "leader", "election-won", {{"node0"}, {"node1"}, {"node2"}}), 5);
+  CHECK(node.told().starts_with("elected leader term=5 votes=3/4 "));
+}
+
 TEST_CASE("leadership that is handed over is no loss") {
   Teller node;
   node.happens(event::Transfer{.to = {"node2"}, .phase = "started"});
