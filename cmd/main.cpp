@@ -48,46 +48,47 @@ Manual chaos_and_sim_manual() {
 }
 
 Manual graftd_manual() {
-  return {.name = "graftd",
-          .operands = "COMMAND ...",
-          .summary = "a distributed key-value store built on Raft, compatible with etcd's API",
-          .examples =
-              "graftd node -id node0 ~/node0\n"
-              "graftd client put user kj\n"
-              "graftd help client put",
-          .commands =
-              {node_manual(),
-               client_manual(),
-               vizor_and_lessons_manual(),
-               chaos_and_sim_manual(),
-               restore_manual(),
-               cert_manual(),
-               {.name = "completion",
-                .operands = "bash|zsh|fish",
-                .summary = "print a shell completion script",
-                .examples = "source <(graftd completion bash)",
-                .commands = {{.name = "bash",
-                              .summary = "install the script in /etc/bash_completion.d"},
-                             {.name = "zsh",
-                              .summary = "install the script as _graftd in a directory of fpath"},
-                             {.name = "fish",
-                              .summary = "install the script in ~/.config/fish/completions"}}},
-               {.name = "man",
-                .operands = "[PAGE]",
-                .summary = "print a manual page: graftd, node, client, vizor, chaos or cert",
-                .examples = "graftd man node | man -l -"},
-               {.name = "help", .operands = "[COMMAND ...]", .summary = "show help for a command"},
-               {.name = "version", .summary = "print the version"}},
-          .habits = {{"server", "node"},
-                     {"agent", "node"},
-                     {"start", "node"},
-                     {"run", "node"},
-                     {"ctl", "client"},
-                     {"certs", "cert"},
-                     {"tls", "cert"},
-                     {"cli", "client"},
-                     {"ui", "vizor"},
-                     {"dashboard", "vizor"}}};
+  return {
+      .name = "graftd",
+      .operands = "COMMAND ...",
+      .summary = "a distributed key-value store built on Raft, compatible with etcd's API",
+      .examples =
+          "graftd node -id node0 ~/node0\n"
+          "graftd client put user kj\n"
+          "graftd help client put",
+      .commands =
+          {node_manual(),
+           client_manual(),
+           vizor_and_lessons_manual(),
+           chaos_and_sim_manual(),
+           restore_manual(),
+           cert_manual(),
+           {.name = "completion",
+            .operands = "bash|zsh|fish",
+            .summary = "print a shell completion script",
+            .examples = "source <(graftd completion bash)",
+            .commands =
+                {{.name = "bash", .summary = "print the script; save it in /etc/bash_completion.d"},
+                 {.name = "zsh",
+                  .summary = "print the script; save it as _graftd in a directory of fpath"},
+                 {.name = "fish",
+                  .summary = "print the script; save it in ~/.config/fish/completions"}}},
+           {.name = "man",
+            .operands = "[PAGE]",
+            .summary = "print a manual page: graftd, node, client, vizor, chaos or cert",
+            .examples = "graftd man node | man -l -"},
+           {.name = "help", .operands = "[COMMAND ...]", .summary = "show help for a command"},
+           {.name = "version", .summary = "print the version"}},
+      .habits = {{"server", "node"},
+                 {"agent", "node"},
+                 {"start", "node"},
+                 {"run", "node"},
+                 {"ctl", "client"},
+                 {"certs", "cert"},
+                 {"tls", "cert"},
+                 {"cli", "client"},
+                 {"ui", "vizor"},
+                 {"dashboard", "vizor"}}};
 }
 
 // What is made of all that the commands say of themselves.

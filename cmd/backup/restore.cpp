@@ -160,8 +160,8 @@ void print_text(const Restored& restored, const std::string& place, const Words&
             << restored.head.revision.value << " into " << place << ".\nThe new cluster "
             << restored.cluster << " starts at revision " << restored.revision.value
             << ". Earlier revisions are marked as compacted, so clients must read their keys "
-               "again.\nStart the first node with its usual flags (such as -certs, -haddr, -raddr "
-               "and -peers) added to:\n  graftd node -id "
+               "again.\nStart the first node with this command, adding its usual flags (such as "
+               "-certs, -haddr, -raddr and -peers):\n  graftd node -id "
             << words.id << " " << place << "\n";
 }
 

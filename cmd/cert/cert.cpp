@@ -285,8 +285,8 @@ Manual cert_manual() {
                    "reach all nodes and clients before the next.",
            .flags = {{.name = "authority",
                       .value = "trust|switch|retire",
-                      .what = "CA rotation step: trust adds a new CA, switch issues certificates "
-                              "from it, retire removes the old CA"},
+                      .what = "CA rotation step: trust (add a new CA), switch (issue certificates "
+                              "from it) or retire (remove the old CA)"},
                      days},
            .changes = true,
            .examples = "graftd cert renew certs\ngraftd cert renew certs -authority trust"}}};

@@ -184,8 +184,8 @@ void declare_where(Declarer& declare, ChaosOptions& options) {
   declare.toggle("raft", options.raft, "affect only the Raft port, 12000");
   declare.value("on",
                 options.on,
-                "local (default) or node:[NAME@]HOST:PORT, a node with -chaos (kill, pause and "
-                "resume signal a local process and do not require -chaos)");
+                "local (default) or node:[NAME@]HOST:PORT; the node needs -chaos, except for kill, "
+                "pause and resume");
   declare.toggle(
       "all-frames", options.all_frames, "affect the whole device, including ARP and IPv6");
   declare.toggle("ipv6", options.ipv6, "also affect all IPv6, including neighbor discovery");

@@ -45,7 +45,8 @@ void tell(ClientRun& run, const std::string& path, const Contents& contents) {
                     << ",\"revision\":" << contents.head.revision.value
                     << ",\"keys\":" << contents.end.keys << ",\"time\":\"" << time << "\"}\n";
   } else {
-    run.streams.out << path << " has " << contents.end.keys << " keys at revision "
+    run.streams.out << path << " has " << contents.end.keys
+                    << (contents.end.keys == 1 ? " key" : " keys") << " at revision "
                     << contents.head.revision.value << " of cluster " << contents.head.cluster.text
                     << (seconds == 0 ? "" : ", saved at " + time) << "\n";
   }

@@ -194,7 +194,7 @@ Manual check_manual() {
       .operands = "linearizable|etcd",
       .summary = "run concurrent clients and check that all responses are consistent",
       .text =
-          "`check linearizable` reads, writes and compare-and-sets keys through the HTTP API and "
+          "`check linearizable` runs reads, writes and compare-and-swaps through the HTTP API and "
           "checks that the history is linearizable; with -local it reads stale values "
           "on purpose. `check etcd` compares the reads, transactions, leases and watches of any "
           "etcd-compatible store with a model of etcd's gRPC API. Both use temporary keys, and "
@@ -227,7 +227,8 @@ Manual migrate_manual() {
       .text =
           "After the initial copy, mirrors changes and leases until interrupted, and prints the "
           "last etcd revision copied. To cut over, stop the applications that write to etcd, wait "
-          "for etcd's last revision, and restart them with graftd's endpoints. Keys get new "
+          "until this command prints etcd's current revision, and restart them with graftd's "
+          "endpoints. Keys get new "
           "revisions; to preserve revisions, use `graftd restore` with an etcd snapshot.",
       .flags = flags_of_verb("migrate"),
       .changes = true,

@@ -56,7 +56,8 @@ constexpr std::array<NodeFlag, 21> flags = {{
      "normal, or slow-motion for teaching: elections after 5 to 10 s, and -trace full"},
     {"election-timeout",
      "TIME",
-     "start an election after 1 to 2 times TIME without contact with a leader (default 500ms)"},
+     "start an election after a random time between TIME and twice TIME without a leader (default "
+     "500ms)"},
     {"heartbeat", "TIME", "interval between the leader's heartbeats (default 100ms)"},
     {"remove-unreachable-after",
      "TIME",

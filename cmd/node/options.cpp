@@ -242,10 +242,10 @@ void set_timers(const Words& words, const Environment& environment, NodeOptions&
     core.disk_stall_max = parse_timeout("-disk-stall-timeout", *text);
   }
   if (core.election_timeout < heartbeats_per_election_min * core.heartbeat_interval) {
-    throw BadUsage(
-        "-election-timeout " + to_string(core.election_timeout) +
-        " is less than three times -heartbeat " + to_string(core.heartbeat_interval) +
-        ": a single lost heartbeat could start an election; raise one or lower the other");
+    throw BadUsage("-election-timeout " + to_string(core.election_timeout) +
+                   " is less than three times -heartbeat " + to_string(core.heartbeat_interval) +
+                   ": a single lost heartbeat could start an election; raise -election-timeout or "
+                   "lower -heartbeat");
   }
   core.broken_link_delay_max = std::min(core.broken_link_delay_max, core.election_timeout);
 }

@@ -61,6 +61,12 @@ Instant instant_now() {
       std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
 }
 
+// `contacts` also has the members that an uncommitted entry removes, as after -force-new-cluster,
+// so the replica's configuration is preferred.
+const Configuration& known_members(const Replica& replica, const Configuration& contacts) {
+  return replica.configuration().members.empty() ? contacts : replica.configuration();
+}
+
 }  // namespace
 
 Moment moment_now() {
@@ -127,10 +133,7 @@ void NodeProcess::State::start(OpenedStore opened) {
   });
   removal_watch->follow(replica->contacts());
   follow_configuration();
-  // `followed` also has the members that an uncommitted entry removes, as after -force-new-cluster.
-  news->begin(replica->configuration().members.empty() ? followed : replica->configuration(),
-              replica->configuration_index(),
-              moment_now().mono);
+  news->begin(known_members(*replica, followed), replica->configuration_index(), moment_now().mono);
   replica_loop->take(Report{start_event(options)});
   report_statistics();
   signals.add(SIGINT);

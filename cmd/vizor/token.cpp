@@ -101,11 +101,12 @@ Manual vizor_token_manual() {
       .name = "token",
       .operands = "FILE NAME PERMISSION",
       .summary = "create or revoke a token for the web UI or for sending events",
-      .notes = {{"Permissions",
-                 "view grants access to the web UI. command also allows fault injection and writes "
-                 "from the UI. ingest allows only sending events. revoke deletes the token of "
-                 "NAME; a new token also replaces the old one. The token is printed once, and FILE "
-                 "stores its hash. A running vizor reloads FILE within a second."}},
+      .notes =
+          {{"Permissions",
+            "`view` grants access to the web UI. `command` also allows fault injection and writes "
+            "from the UI. `ingest` allows only sending events. `revoke` deletes the token of "
+            "NAME; a new token also replaces the old one. The token is printed once, and FILE "
+            "stores its hash. A running vizor reloads FILE within a second."}},
       .of_its_own = true,
       .changes = true,
       .examples =

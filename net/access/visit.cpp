@@ -254,7 +254,7 @@ void Visit::ask(Asking&& asking) {
   }
   if (is_administrative(need_) && !gate_.stands_open()) {
     if (const std::string act = act_of(asking.request); !act.empty()) {
-      audit("requested to " + act);
+      audit(act);
     }
   }
   pass_on(std::move(asking), std::move(reach));

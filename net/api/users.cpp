@@ -164,8 +164,8 @@ Admission want_user(Roster& roster, const std::string& name, const RoleNames& ro
   if (found != roster.users.end() && found->second.roles != roles) {
     return Refused{ErrorCode::conflict,
                    name +
-                       " already exists with other roles, and a token has the roles of its user; "
-                       "omit the roles or choose another user"};
+                       " already exists with different roles; omit the roles to create a token "
+                       "with the user's current roles"};
   }
   return set_user(roster, name, roles);
 }

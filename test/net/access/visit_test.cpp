@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(Shop, "who may write nothing takes no session from those who m
 
 TEST_CASE_FIXTURE(Shop, "the audit tells what an administrator asks of which member") {
   ask(named("ann"), RemoveRequest{{"n7"}}, Need::admin);
-  CHECK(audits.back().what == "requested to remove n7");
+  CHECK(audits.back().what == "remove n7");
 }
 
 TEST_CASE_FIXTURE(Shop, "a node that has missed a revocation writes nothing for that token") {
