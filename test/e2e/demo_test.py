@@ -50,6 +50,8 @@ class Demo(unittest.TestCase):
             process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, text=True,
                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                        start_new_session=True,
+                                       # A background job inherits SIGINT as ignored.
+                                       preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
                                        env={**clean_environment(), "TMPDIR": directory})
             said = ""
             for line in process.stdout:

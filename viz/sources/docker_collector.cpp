@@ -122,10 +122,10 @@ void DockerCollector::State::lose(const std::string& why) {
   if (!told_of_failure) {
     told_of_failure = true;
     world.say(LogNotice::warning("container engine is unavailable; retrying",
-                                 {{"socket", options.socket}, {"error", why}}));
+                                 {{"socket_path", options.socket}, {"error", why}}));
   } else if (failures == failures_before_hint) {
     world.say(LogNotice::warning("container engine is still unavailable",
-                                 {{"socket", options.socket},
+                                 {{"socket_path", options.socket},
                                   {"error", why},
                                   {"hint",
                                    "if the engine has restarted and vizor runs in a container, the "
@@ -263,7 +263,7 @@ void DockerCollector::State::end_round() {
       if (!std::exchange(told_of_limit, true)) {
         world.say(LogNotice::warning(
             "too many containers; skipping",
-            {{"container", containers[id].name}, {"limit", options.containers_max}}));
+            {{"container", containers[id].name}, {"containers_max", options.containers_max}}));
       }
       containers[id].opened_for.clear();
       continue;
@@ -275,7 +275,7 @@ void DockerCollector::State::end_round() {
   if (std::exchange(told_of_failure, false) || !std::exchange(told_of_start, true)) {
     told_of_start = true;
     world.say(LogNotice::info("connected to container engine",
-                              {{"socket", options.socket}, {"api_version", version}}));
+                              {{"socket_path", options.socket}, {"api_version", version}}));
   }
   round_in(round_again ? round_soon : options.list_every);
 }
