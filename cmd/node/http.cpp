@@ -153,7 +153,8 @@ NodeHttp::NodeHttp(const NodeOptions& options,
       etcd_(std::make_shared<EtcdStore>(
           gate_,
           EtcdOptions{.own = options.id,
-                      .has_leader = outlets_.has_leader,
+                      .leader_contact = outlets_.leader_contact,
+                      .election_timeout = options.core.election_timeout,
                       .key_bytes_max = options.core.key_bytes_max,
                       .value_bytes_max = options.core.value_bytes_max,
                       .scheme = options.certs.empty() ? "http://" : "https://"})) {}
@@ -340,7 +341,7 @@ NodeHttpOutlets NodeFront::across(Mailbox& replies) {
   };
   NodeHttpOutlets out{
       .now = outlets_.now, .turned = outlets_.turned, .ask = {}, .order = {}, .measure = {}};
-  out.has_leader = outlets_.has_leader;
+  out.leader_contact = outlets_.leader_contact;
   out.ask = [this, &replies](
                 Request request, Instant deadline, AskedBy by, OpenRequests::Done done) {
     auto reply = [&replies, done = std::move(done)](const Answer& answer) mutable {

@@ -64,7 +64,7 @@ struct NodeHttpOutlets {
   // From any thread.
   std::function<void(const Audit&)> audit{};
   // Whether the node is in contact with a leader; from any thread.
-  std::function<bool()> has_leader = [] { return true; };
+  std::function<LeaderContact()> leader_contact = [] { return LeaderContact::present; };
 };
 
 ApiLimits api_limits_of(const NodeOptions& options);

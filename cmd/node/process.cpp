@@ -172,7 +172,7 @@ NodeHttpOutlets NodeProcess::State::http_outlets() {
       .measure =
           [this, say_why](const HttpRespond& respond) { respond(opening ? say_why() : metrics()); },
       .audit = [this](const Audit& it) { audit(it); },
-      .has_leader = [this] { return leader_contact == LeaderContact::present; }};
+      .leader_contact = [this] { return leader_contact.load(); }};
   if (options.chaos) {
     out.order = [this, say_why](const HttpRequest& request, const HttpRespond& respond) {
       respond(opening ? say_why() : handle_chaos(request, peers->faults(), moment_now().mono));

@@ -39,6 +39,18 @@ class AdmittedCall : public EtcdCall, public std::enable_shared_from_this<Admitt
     });
   }
 
+  // Admits the call if a linearizable read through `anonymous` succeeds within an election timeout.
+  void admit_after_election(EtcdStore& anonymous) {
+    const auto on_read = [weak = weak_from_this()](const Answer& answer) {
+      const bool has_leader = std::holds_alternative<Found>(answer.outcome) ||
+                              std::holds_alternative<Missing>(answer.outcome);
+      if (const auto self = weak.lock()) {
+        has_leader ? self->admit() : self->end_without_leader();
+      }
+    };
+    anonymous.ask(GetRequest{"leader-probe"}, store_->options().election_timeout, on_read);
+  }
+
   void hear(const ProtoMessage& message) override {
     if (ended_) {
       return;
@@ -132,7 +144,12 @@ std::shared_ptr<EtcdCall> open_call(const EtcdMethod& method,
                                     const std::shared_ptr<EtcdStore>& store,
                                     Visitor visitor,
                                     bool requires_leader) {
-  const bool is_rejected = requires_leader && !store->options().has_leader();
+  const LeaderContact contact =
+      requires_leader ? store->options().leader_contact() : LeaderContact::present;
+  // When the leader crashes, its clients reopen their streams on other members in the middle of the
+  // election. Rejecting those streams would make every Kubernetes informer list its objects again.
+  const bool awaits_election = contact == LeaderContact::absent && method.streams;
+  const bool is_rejected = contact != LeaderContact::present && !awaits_election;
   const bool is_bound = requires_leader && (method.streams || method.waits);
   if (method.need == Need::keys && store->gate().stands_open() && !is_rejected && !is_bound) {
     return method.open(store);
@@ -148,7 +165,7 @@ std::shared_ptr<EtcdCall> open_call(const EtcdMethod& method,
   if (is_bound) {
     call->bind_to_leader();
   }
-  call->admit();
+  awaits_election ? call->admit_after_election(*store) : call->admit();
   return call;
 }
 

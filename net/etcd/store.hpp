@@ -21,11 +21,14 @@ std::uint64_t etcd_id_of(std::string_view name);
 
 struct EtcdOptions {
   NodeId own;
-  std::function<bool()> has_leader = [] { return true; };
+  std::function<LeaderContact()> leader_contact = [] { return LeaderContact::present; };
+  Duration election_timeout = std::chrono::milliseconds(500);
   // A request beyond them is too large.
   std::size_t key_bytes_max = 1024;
   std::size_t value_bytes_max = 1 << 20;
   std::string scheme = "http://";  // of the URLs of members
+
+  bool has_leader() const { return leader_contact() == LeaderContact::present; }
 };
 
 // The replica, as calls in etcd's words ask it. What they mean is decided by the same transactions,

@@ -192,6 +192,18 @@ class Leaders(Guarantees):
         put(cluster.wait_leader(), "a")
         self.assertIn("events", bound.next())
 
+    def test_a_stream_that_is_reopened_during_an_election_is_accepted(self):
+        cluster, _ = self.start(3, "-election-timeout", "2s")
+        leader, (follower, other) = cluster.wait_leader(), followers_of(cluster)
+        other.process.send_signal(signal.SIGSTOP)
+        leader.kill()
+        wait_until("the loss of the leader", lambda: "no leader" in call(
+            follower, "kv/range", REQUIRE_LEADER, key=b64("a"), serializable=True).get("message", ""))
+        resume = threading.Timer(0.2, other.process.send_signal, [signal.SIGCONT])
+        resume.start()
+        self.addCleanup(resume.join)
+        self.watch(follower, "a", REQUIRE_LEADER)
+
     def test_a_silent_lease_expires_while_leaders_change_and_a_renewed_one_does_not(self):
         cluster, node = self.start(3)
         begin = time.monotonic()
