@@ -152,7 +152,9 @@ class Users(unittest.TestCase):
                     (root + "role delete app", "deleted"), (root + "user delete ann", "deleted"),
                     (root + "auth disable", "Authentication Disabled"), ("get app/a", "blue")):
                 self.assertIn(told, etcdctl(words), words)
-            self.assertEqual(do(cluster, "token list").count("root"), 1)
+            # Repeated logins share one token for each thread that serves HTTP.
+            threads = 1 + int(os.environ.get("GRAFTD_E2E_HTTP_THREADS", "0"))
+            self.assertIn(do(cluster, "token list").count("root"), range(1, threads + 1))
 
 
 @serial
