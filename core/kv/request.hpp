@@ -139,7 +139,7 @@ using Request = std::variant<GetRequest,
 // Committed and applied; for a membership change, in force and committed.
 struct Applied {
   Index index;
-  Revision revision{};  // of the store after a write; 0: not known any more
+  Revision revision{};  // of the store after a write; 0 if the request was not a write
 };
 
 struct Found {

@@ -120,7 +120,7 @@ std::optional<Digest> Sessions::digest_of_record(std::string_view name, std::str
 
 // ---- a session ----
 
-// After the writes, the decisions of those that were transactions, if there are any.
+// The record holds the session's writes, followed by the result of each write.
 std::string Sessions::bytes_of(const Session& session) {
   char bytes[4 * number_bytes_max +
              sequences_kept * (5 * number_bytes_max + sizeof(std::uint64_t) + 1)];

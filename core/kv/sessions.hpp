@@ -83,7 +83,7 @@ class Sessions {
 
   struct Repeated {
     Index index;                           // where it was carried out
-    std::optional<FirstDecision> first{};  // of a transaction
+    std::optional<FirstDecision> first{};  // set by remember()
   };
 
   struct Denied {
@@ -94,7 +94,7 @@ class Sessions {
 
   // Entries come in the order of the log, each once.
   Verdict take(Index index, const InSession& command);
-  // What came of the transaction that was just taken for a fresh one.
+  // Stores the result of the write for which take() has just returned Fresh.
   void remember(const SessionKey& key, const FirstDecision& first);
 
   std::uint64_t size() const { return sessions_.size(); }
@@ -139,7 +139,7 @@ class Sessions {
     std::uint64_t sequence = 0;
     Digest write;
     Index index;
-    std::optional<FirstDecision> first{};  // of a transaction
+    std::optional<FirstDecision> first{};  // set by remember()
     bool operator==(const Done&) const = default;
   };
 

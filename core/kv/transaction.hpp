@@ -184,7 +184,8 @@ struct Decision {
 
 inline bool InnerDecision::operator==(const InnerDecision& other) const { return one == other.one; }
 
-// What is remembered of a decision, so that a transaction that comes again is told the same.
+// The result of a write in a session, kept so that a retry gets the same response. A write that is
+// not a transaction sets only `revision`.
 struct FirstDecision {
   Revision revision;  // of the store after it
   bool held = false;

@@ -27,8 +27,8 @@ class StoryNews {
   std::uint64_t version() const { return version_; }
 
   // The message "story": `members`, `now`, `leaders` and `healthy_periods`, which replace
-  // those that the page has; those `incidents` that are new or changed after version `known`; and
-  // `gone`, the ids of those that are told no more, because later events made another one of them.
+  // the web UI's copies; the `incidents` that are new or changed after version `known`; and
+  // `gone`, the IDs of incidents that were withdrawn because later events changed the diagnosis.
   std::string since(std::uint64_t known) const;
 
  private:

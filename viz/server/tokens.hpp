@@ -8,7 +8,7 @@
 
 // vizor's own tokens: it has to let people in when the cluster that it shows is down. Their file
 // has a line "NAME PERMISSION SHA256" for each. A secret is 128 random bits, which no speed of
-// guessing finds; a slow hash would only let strangers keep vizor busy.
+// guessing finds; a slow hash would only let attackers keep vizor busy.
 
 namespace graftd::viz {
 
