@@ -1,9 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
 project(graftd VERSION 0.1.0 LANGUAGES CXX)
 
-# The tree mirrors the argument: cmd -> viz, net, store -> core -> std. Each folder below these five
-# is a room and a library; cmake/rooms.txt says which may use which, and scripts/check-rooms.py holds
-# every include against it.
+# Dependencies point one way: cmd -> viz, net, store -> core. Each subdirectory of these five is a
+# module with its own library. cmake/module_deps.txt lists the dependencies that are allowed, and
+# scripts/check-includes.py checks every include against that list.
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -23,14 +23,14 @@ endif()
 
 include(cmake/libraries.cmake)
 include(cmake/settings.cmake)
-include(cmake/messages.cmake)
+include(cmake/protobuf.cmake)
 include(cmake/unity.cmake)
 include(cmake/precompiled.cmake)
-include(cmake/rooms.cmake)
-include(cmake/page.cmake)
+include(cmake/module_targets.cmake)
+include(cmake/ui.cmake)
 
 add_executable(graftd cmd/main.cpp)
-target_link_libraries(graftd PRIVATE graftd_settings graftd_cmd graftd_sim_command)
+target_link_libraries(graftd PRIVATE graftd_settings graftd_cmd)
 target_link_options(graftd PRIVATE -Wl,--as-needed)
 if(NOT GRAFTD_SANITIZE)
   target_link_options(graftd PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections)

@@ -1,6 +1,6 @@
-#include "cmd/correction.hpp"
 #include "cmd/quoting.hpp"
 #include "cmd/subcommands.hpp"
+#include "cmd/suggest_line.hpp"
 
 #include <algorithm>
 #include <exception>

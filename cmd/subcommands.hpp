@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/manual.hpp"
+#include "cmd/command_spec.hpp"
 
 #include <functional>
 #include <stdexcept>
@@ -19,8 +19,6 @@ int chaos_main(std::vector<std::string> arguments);
 // `graftd restore` and `graftd cert`.
 int restore_main(std::vector<std::string> arguments);
 int cert_main(std::vector<std::string> arguments);
-// `graftd chaos sim` and `graftd vizor lessons`. The simulator (test/sim) brings them: only the
-// executable links them.
 int chaos_sim_main(std::vector<std::string> arguments);
 int vizor_lessons_main(std::vector<std::string> arguments);
 

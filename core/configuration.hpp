@@ -20,7 +20,8 @@ struct Member {
   DirectoryId directory;
   // A learner that joined on its own is promoted by the leader once it has caught up.
   bool promote = false;
-  // What it promised in earlier starts counts no more: it had forgotten it (core/raft/starts.cpp).
+  // What it promised in earlier starts counts no more: it had forgotten it
+  // (core/raft/incarnations.cpp).
   Incarnation since{};
   bool operator==(const Member&) const = default;
 };

@@ -1,6 +1,6 @@
 #include "core/duration.hpp"
 
-#include "core/characters.hpp"
+#include "core/ascii.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -4,7 +4,7 @@
 # table of rates; and that the documents know how many tests of a kind there are.
 # Usage: scripts/check-reliability.sh [--rewrite] [DIRECTORY]
 #   --rewrite   puts the files with tests, and the numbers, that there are now into the documents
-# A name carries an id when it begins with it: C1_figure_8.story, "== C1_C2_x" of a planted bug,
+# A name carries an id when it begins with it: C1_figure_8.scenario, "== C1_C2_x" of a planted bug,
 # TEST_CASE("C1, C2: x"), def test_C1_C2_x; or ends with it, as a rule of the simulator: "x (C1)".
 # Every finding is one line. Exit code 1 if there is one.
 set -u
@@ -34,7 +34,7 @@ sub note {
   $tests{$_}{$file} = 1 for $ids =~ /$id/g;
 }
 
-for my $path (glob("$root/test/scenarios/*/*.story")) {
+for my $path (glob("$root/test/scenarios/*/*.scenario")) {
   my ($file) = $path =~ m{([^/]+)$};
   note($1, $file) if $file =~ /^((?:${id}_)+)/;
 }
@@ -52,8 +52,8 @@ for my $path (glob("$root/test/e2e/*_test.py")) {
   my $text = text_of($path);
   note($1, $file) while $text =~ /\bdef test_((?:${id}_)+)/g;
 }
-for my $path (glob("$root/test/sim/*.cpp $root/test/sim/*/*.cpp")) {
-  my ($file) = $path =~ m{/test/sim/(.+)$};
+for my $path (glob("$root/{cmd,test}/sim/*.cpp $root/{cmd,test}/sim/*/*.cpp")) {
+  my ($file) = $path =~ m{/(?:cmd|test)/sim/(.+)$};
   my $text = text_of($path);
   note($1, "sim/$file") while $text =~ /"[^"\n]*\(((?:$id(?:, )?)+)\)"/g;
 }
@@ -61,7 +61,7 @@ for my $path (glob("$root/test/sim/*.cpp $root/test/sim/*/*.cpp")) {
 # How many there are, and the words in which a document says so: N is the number.
 my $bugs = join("", map { text_of($_) } glob("$root/test/mutants/*.mutants"));
 my $seeds = text_of("$root/test/sim/CMakeLists.txt");
-my @stories = glob("$root/test/scenarios/*/*.story");
+my @stories = glob("$root/test/scenarios/*/*.scenario");
 my @planted = $bugs =~ /^== (\w+)$/mg;
 my @seen_by_vizor = $bugs =~ /^vizor /mg;
 

@@ -15,7 +15,7 @@ fresh_tree() {
 mutants, 0 seeds on the disk model, 0 seeds on real storage
 END
   mkdir -p "$tree"/docs/{internals,reference} "$tree"/test/{core,e2e,mutants,scenarios/log,sim}
-  touch "$tree/test/scenarios/log/C1_C2_a.story"
+  touch "$tree/test/scenarios/log/C1_C2_a.scenario"
   printf 'set(seeds 60)\nset(seeds 9000)\nset(seeds_storage 7)\nset(seeds_stream 8)\n' \
     >"$tree/test/sim/CMakeLists.txt"
   printf '== V1_b\nvizor one-vote\n' >"$tree/test/mutants/elections.mutants"
@@ -60,14 +60,14 @@ rm "$tree/test/mutants/elections.mutants"
 expect 'a rate of a bug that is gone' 1 'V1_b is planted no more'
 printf '== V1_c\n' >>"$tree/test/mutants/elections.mutants"
 expect 'a bug without its rate' 1 'V1_c has no row in the table of rates'
-touch "$tree/test/scenarios/log/C2_b.story"
+touch "$tree/test/scenarios/log/C2_b.scenario"
 expect 'one story more than a document says' 1 'reliability.md:1: there are 2, not 1; run this with'
 sed -i 's/set(seeds 9000)/set(seeds 8000)/' "$tree/test/sim/CMakeLists.txt"
 expect 'fewer seeds than a document says' 1 'reliability.md:2: there are 8,000, not 9,000'
 sed -i 's/plays/has/' "$tree/docs/reference/invariants.md"
 expect 'a number that nobody tells any more' 1 'does not say "The suite `sim-full` plays 8 of them"'
-touch "$tree/test/scenarios/log/R9_x.story"
-expect 'a test without a row' 1 'there is no row R9, but a test in R9_x.story'
+touch "$tree/test/scenarios/log/R9_x.scenario"
+expect 'a test without a row' 1 'there is no row R9, but a test in R9_x.scenario'
 printf '| M3 | again | Cannot apply: because. |\n' >>"$tree/docs/internals/reliability.md"
 expect 'a row twice' 1 'M3 has two rows'
 : >"$tree/docs/internals/reliability.md"

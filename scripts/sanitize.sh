@@ -47,12 +47,12 @@ build() {
 tests_of() {
   local top
   for top in "$@"; do
-    sed -nE "s|^graftd_test_room\(($top(/[a-z]+)?).*|\1_test|p" test/CMakeLists.txt | tr / _
+    sed -nE "s|^graftd_test_module\(($top(/[a-z]+)?).*|\1_test|p" test/CMakeLists.txt | tr / _
   done
 }
 
 address() {
-  local at=build/asan name units targets=(sim_test sim_lessons_test graftd_scenarios graftd_sim)
+  local at=build/asan name units targets=(sim_test graftd_scenarios graftd_sim)
   mapfile -t units < <(tests_of core store net viz cmd)
   export ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1
   export UBSAN_OPTIONS=print_stacktrace=1
@@ -63,7 +63,6 @@ address() {
       --source-file-exclude='*enumeration_test*,*failing_disk_test*,*/log/crash_test*'
   done
   suite $at sim_test $at/test/sim/sim_test
-  suite $at sim_lessons_test $at/test/sim/sim_lessons_test
   suite $at stories $at/graftd_scenarios test/scenarios
   suite $at seeds $at/graftd_sim --seeds 1..100 --seconds 60 --jobs 2 --within 60
   suite $at seeds_real_store $at/graftd_sim --storage real --seeds 1..100 --seconds 25 --jobs 2 --within 60

@@ -101,7 +101,7 @@ def command(name, *words, **options):
 
 def lint_jobs(build):
     commands = {name: [f"scripts/{name}.sh"]
-                for name in ("tidy", "tidy_test", "check-reliability", "check-reliability_test")}
+                for name in ("lint", "lint_test", "check-reliability", "check-reliability_test")}
     commands["docs_links_and_flags"] = ["test/docs/run.py", "--graftd", build / "graftd", "links", "flags"]
     commands["run_test"] = ["test/run_test.py"]
     return [Job(name, words, exclusive=False) for name, words in commands.items()] + ctest_jobs("lint")(build)
@@ -115,15 +115,15 @@ def docs_jobs(build):
 def timing_jobs(_build):
     measured = {"GRAFTD_GOALS": "1"}
     return [Job("timings_vizor", ["test/e2e/run.py", "vizor_load"], environment=measured),
-            Job("timings_ui", ["viz/page/test/run.sh", "goals", "frames", "live"], environment=measured)]
+            Job("timings_ui", ["viz/ui/test/run.sh", "goals", "frames", "live"], environment=measured)]
 
 
 def program_jobs(name, *words):
-    return command(name, "test/programs/with-tools.sh", *words)
+    return command(name, "test/compat/with-tools.sh", *words)
 
 
 ALL = ("all",)
-SIMULATORS = ("graftd_sim", "graftd_story_sim")
+SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 SUITES = [
     Suite("unit", "quick", "the unit tests of every module", unit_jobs, targets=ALL),
     Suite("scenarios", "quick", "scripted Raft scenarios", ctest_jobs("scenarios"),
@@ -132,7 +132,7 @@ SUITES = [
     Suite("unit-slow", "default", "unit tests that take seconds each", slow_unit_jobs, targets=ALL),
     Suite("sim", "default", "a fixed sample of simulator seeds", ctest_jobs("sim"), targets=SIMULATORS),
     Suite("e2e", "default", "real processes on loopback", command("e2e", "test/e2e/run.py"), ("e2e",)),
-    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/page/test/run.sh"), ("ui",)),
+    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh"), ("ui",)),
     Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),
     Suite("e2e-threads", "full", "the end-to-end tests with three HTTP threads per node",
           command("e2e-threads", "test/e2e/run.py", environment={"GRAFTD_E2E_HTTP_THREADS": "3"}), ("e2e",)),
@@ -140,19 +140,19 @@ SUITES = [
     Suite("mutants", "full", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios")),
     Suite("upgrade", "full", "a rolling upgrade from the previous release, and back",
-          command("upgrade", "scripts/before.sh", "test/e2e/run.py", "upgrade"), ("e2e",)),
+          command("upgrade", "scripts/with-previous-release.sh", "test/e2e/run.py", "upgrade"), ("e2e",)),
     Suite("model-check", "full", "longer model checks of the etcd API under faults, on graftd and etcd",
           command("model-check", "test/e2e/run.py", "model_check",
                   environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",)),
     Suite("timings", "full", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
     Suite("kubernetes", "full", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
-          program_jobs("kubernetes", "test/programs/kubernetes.py"), ("e2e",)),
+          program_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
     Suite("patroni", "full", "Patroni on graftd",
-          program_jobs("patroni", "test/programs/patroni_cluster.py"), ("programs",)),
+          program_jobs("patroni", "test/compat/patroni_cluster.py"), ("programs",)),
     Suite("libraries", "full", "etcd client libraries for Python and Node.js",
-          program_jobs("libraries", "test/programs/libraries.py"), ("programs",)),
+          program_jobs("libraries", "test/compat/libraries.py"), ("programs",)),
     Suite("docker", "full", "the images and scripts on a real Docker engine (needs root)",
-          command("docker", "test/engine/run.py"), ("machines",)),
+          command("docker", "test/docker/run.py"), ("machines",)),
     Suite("package", "full", "the Debian package on fresh systems (needs root)",
           command("package", "test/package/run.py"), ("machines",)),
     Suite("vm", "full", "tc and nft faults in a real kernel under qemu",

@@ -1,6 +1,6 @@
 #include "viz/json_value.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

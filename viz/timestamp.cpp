@@ -1,6 +1,6 @@
 #include "viz/timestamp.hpp"
 
-#include "core/characters.hpp"
+#include "core/ascii.hpp"
 
 #include <charconv>
 #include <chrono>

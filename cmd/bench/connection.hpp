@@ -3,7 +3,7 @@
 #include "core/host_port.hpp"
 #include "core/types.hpp"
 #include "net/http/client.hpp"
-#include "net/http/node_mark.hpp"
+#include "net/http/served_by_header.hpp"
 #include "net/http/socket.hpp"
 
 #include <boost/asio/io_context.hpp>

@@ -1,6 +1,6 @@
 #include "cmd/bench/options.hpp"
 
-#include "cmd/cli/values.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <string_view>

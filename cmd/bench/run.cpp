@@ -1,7 +1,7 @@
 #include "cmd/bench/run.hpp"
 
 #include "cmd/bench/requests.hpp"
-#include "net/http/times.hpp"
+#include "net/http/latency_metrics.hpp"
 
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>

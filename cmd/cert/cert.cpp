@@ -1,4 +1,4 @@
-#include "cmd/cert/folders.hpp"
+#include "cmd/cert/cert_directory.hpp"
 #include "cmd/cli/arguments.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/subcommands.hpp"

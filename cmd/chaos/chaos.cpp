@@ -8,10 +8,10 @@
 #include "cmd/chaos/request.hpp"
 #include "cmd/chaos/signals.hpp"
 #include "cmd/chaos/status.hpp"
-#include "cmd/chaos/system.hpp"
+#include "cmd/chaos/system_host.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/client.hpp"
-#include "net/http/node_mark.hpp"
+#include "net/http/served_by_header.hpp"
 
 #include <iostream>
 

@@ -2,7 +2,7 @@
 #include "cmd/chaos/injector.hpp"
 #include "cmd/chaos/plan.hpp"
 #include "cmd/chaos/status.hpp"
-#include "cmd/chaos/steps.hpp"
+#include "cmd/chaos/tool_errors.hpp"
 
 #include <algorithm>
 

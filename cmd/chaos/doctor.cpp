@@ -1,6 +1,6 @@
 #include "cmd/chaos/doctor.hpp"
 
-#include "cmd/chaos/steps.hpp"
+#include "cmd/chaos/tool_errors.hpp"
 
 #include <boost/json.hpp>
 

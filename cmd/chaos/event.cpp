@@ -2,8 +2,8 @@
 
 #include "cmd/subcommands.hpp"
 #include "core/duration.hpp"
-#include "core/event/line.hpp"
-#include "net/url_login.hpp"
+#include "core/event/json_line.hpp"
+#include "net/url_userinfo.hpp"
 
 #include <boost/json.hpp>
 

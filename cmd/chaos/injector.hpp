@@ -1,10 +1,10 @@
 #pragma once
 
 #include "cmd/chaos/event.hpp"
+#include "cmd/chaos/fault_record.hpp"
 #include "cmd/chaos/host.hpp"
 #include "cmd/chaos/plan.hpp"
-#include "cmd/chaos/record.hpp"
-#include "cmd/chaos/steps.hpp"
+#include "cmd/chaos/tool_errors.hpp"
 #include "cmd/chaos/units.hpp"
 
 #include <optional>

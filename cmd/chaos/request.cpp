@@ -1,7 +1,7 @@
 #include "cmd/chaos/request.hpp"
 
 #include "cmd/chaos/host.hpp"
-#include "cmd/cli/values.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <boost/json.hpp>

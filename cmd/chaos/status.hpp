@@ -1,9 +1,9 @@
 #pragma once
 
+#include "cmd/chaos/fault_record.hpp"
 #include "cmd/chaos/host.hpp"
 #include "cmd/chaos/injector.hpp"
 #include "cmd/chaos/plan.hpp"
-#include "cmd/chaos/record.hpp"
 
 #include <cstdint>
 #include <map>

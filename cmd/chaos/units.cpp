@@ -1,7 +1,7 @@
 #include "cmd/chaos/units.hpp"
 
 #include "cmd/chaos/options.hpp"
-#include "cmd/cli/values.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "cmd/cli/arguments.hpp"
 
-#include "cmd/cli/settings.hpp"
-#include "cmd/flag_habits.hpp"
+#include "cmd/cli/config_file.hpp"
 #include "cmd/subcommands.hpp"
+#include "cmd/suggest_flag.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/manual.hpp"
+#include "cmd/command_spec.hpp"
 
 #include <CLI/App.hpp>
 
@@ -45,7 +45,7 @@ struct Normalised {
 // stand before or after positionals; `--` ends them; "-" and negative numbers are no flags. A flag
 // that is not given is taken from GRAFTD_<FLAG> of the environment, unless that is the address of a
 // service: Kubernetes and Docker set GRAFTD_CHAOS_PORT=tcp://... beside one named graftd-chaos.
-// Where there is a flag `config`, it names a file of settings (cmd/cli/settings.hpp), for what
+// Where there is a flag `config`, it names a file of settings (cmd/cli/config_file.hpp), for what
 // neither the command line nor the environment says. Throws BadUsage.
 Normalised normalise(const std::vector<Flag>& flags,
                      const std::vector<std::string>& arguments,

@@ -1,9 +1,9 @@
 #include "cmd/cli/client_events.hpp"
 
 #include "cmd/cli/credentials.hpp"
-#include "cmd/cli/machine.hpp"
-#include "core/event/line.hpp"
-#include "net/events/sinks.hpp"
+#include "cmd/cli/system_info.hpp"
+#include "core/event/json_line.hpp"
+#include "net/sinks/sinks.hpp"
 
 #include <chrono>
 

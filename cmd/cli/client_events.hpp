@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "net/events/sinks.hpp"
+#include "net/sinks/sinks.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -2,7 +2,7 @@
 
 #include "cmd/subcommands.hpp"
 #include "net/tls/certificates.hpp"
-#include "net/url_login.hpp"
+#include "net/url_userinfo.hpp"
 
 #include <algorithm>
 #include <iostream>

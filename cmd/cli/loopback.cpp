@@ -1,6 +1,6 @@
 #include "cmd/cli/loopback.hpp"
 
-#include "cmd/cli/machine.hpp"
+#include "cmd/cli/system_info.hpp"
 #include "cmd/subcommands.hpp"
 
 namespace graftd {

@@ -1,6 +1,6 @@
 #include "cmd/cli/output.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,11 +1,11 @@
 #include "cmd/client/client.hpp"
 
-#include "cmd/cli/machine.hpp"
-#include "cmd/client/habits.hpp"
+#include "cmd/cli/system_info.hpp"
 #include "cmd/client/options.hpp"
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/subcommands.hpp"
+#include "cmd/client/suggestions.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/url_login.hpp"
+#include "net/url_userinfo.hpp"
 
 #include <algorithm>
 #include <chrono>

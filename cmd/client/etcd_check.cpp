@@ -1,8 +1,8 @@
 // `graftd client check etcd`: the command-line front end of cmd/modelcheck.
 #include "cmd/cli/credentials.hpp"
-#include "cmd/cli/machine.hpp"
-#include "cmd/cli/values.hpp"
-#include "cmd/client/verbs.hpp"
+#include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/system_info.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/modelcheck/workload.hpp"
 #include "cmd/subcommands.hpp"
 

@@ -1,9 +1,9 @@
 #include "cmd/client/incident.hpp"
 
 #include "cmd/cli/credentials.hpp"
-#include "cmd/cli/machine.hpp"
 #include "cmd/cli/output.hpp"
-#include "core/json_text.hpp"
+#include "cmd/cli/system_info.hpp"
+#include "core/json_writer.hpp"
 #include "net/http/client.hpp"
 
 #include <boost/json.hpp>

@@ -1,7 +1,7 @@
 #include "cmd/cli/output.hpp"
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
 #include "net/http/message.hpp"
 

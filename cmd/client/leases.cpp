@@ -1,8 +1,8 @@
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/output.hpp"
-#include "cmd/cli/values.hpp"
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
-#include "core/characters.hpp"
+#include "core/ascii.hpp"
 
 #include <boost/json.hpp>
 

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/output.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/secret.hpp"
+#include "net/password_hash.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/subcommands.hpp"
 
 #include <string>
 #include <vector>

@@ -1,8 +1,8 @@
 #include "cmd/cli/output.hpp"
-#include "cmd/client/answers.hpp"
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/responses.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "net/http/message.hpp"
 
 #include <boost/json.hpp>

@@ -1,6 +1,6 @@
 // The verb migrate: makes the store the same as that of a running etcd, and keeps it so until
 // somebody ends it.
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/migrate/migration.hpp"
 #include "cmd/subcommands.hpp"
 

@@ -1,13 +1,13 @@
 #include "cmd/client/options.hpp"
 
 #include "cmd/cli/arguments.hpp"
-#include "cmd/cli/values.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/client/login.hpp"
-#include "cmd/client/value_word.hpp"
-#include "cmd/client/verbs.hpp"
-#include "cmd/flag_habits.hpp"
+#include "cmd/client/put_value_argument.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/url_login.hpp"
+#include "cmd/suggest_flag.hpp"
+#include "net/url_userinfo.hpp"
 
 #include <CLI/CLI.hpp>
 

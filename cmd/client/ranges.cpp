@@ -1,5 +1,5 @@
 #include "cmd/cli/output.hpp"
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/base64.hpp"
 #include "net/http/message.hpp"

@@ -1,12 +1,12 @@
 #include "cmd/cli/backup_file.hpp"
-#include "cmd/cli/call.hpp"
+#include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/client/verbs.hpp"
+#include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "core/kv/backup.hpp"
 #include "net/http/client.hpp"
-#include "net/http/node_mark.hpp"
+#include "net/http/served_by_header.hpp"
 
 #include <cerrno>
 #include <cstdio>

@@ -1,8 +1,8 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/client/incident.hpp"
-#include "cmd/client/verbs.hpp"
-#include "core/json_text.hpp"
-#include "net/http/node_mark.hpp"
+#include "cmd/client/subcommands.hpp"
+#include "core/json_writer.hpp"
+#include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>
 

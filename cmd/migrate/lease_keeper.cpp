@@ -1,6 +1,6 @@
 #include "cmd/migrate/lease_keeper.hpp"
 
-#include "cmd/cli/call.hpp"
+#include "cmd/cli/cluster_client.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/cli/call.hpp"
+#include "cmd/cli/cluster_client.hpp"
 #include "core/host_port.hpp"
 
 #include <boost/json/object.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/cli/call.hpp"
+#include "cmd/cli/cluster_client.hpp"
 #include "cmd/migrate/etcd_source.hpp"
 
 #include <boost/json/array.hpp>

@@ -1,6 +1,6 @@
 #include "cmd/modelcheck/report.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 
 namespace graftd::modelcheck {
 namespace {

@@ -3,7 +3,7 @@
 #include "cmd/modelcheck/checker.hpp"
 #include "cmd/modelcheck/clients.hpp"
 #include "cmd/modelcheck/requests.hpp"
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 
 #include <thread>
 

@@ -1,9 +1,9 @@
 #include "cmd/node/addresses.hpp"
 
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/loopback.hpp"
-#include "cmd/cli/machine.hpp"
-#include "cmd/cli/values.hpp"
-#include "cmd/log/log.hpp"
+#include "cmd/cli/system_info.hpp"
+#include "cmd/logging/log.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <variant>

@@ -1,17 +1,17 @@
 #include "cmd/node/http.hpp"
 
-#include "cmd/log/log.hpp"
+#include "cmd/logging/log.hpp"
 #include "core/ensure.hpp"
 #include "net/api/backup.hpp"
-#include "net/api/faults.hpp"
+#include "net/api/chaos.hpp"
 #include "net/api/users.hpp"
 #include "net/api/watch.hpp"
 #include "net/etcd/gateway.hpp"
 #include "net/etcd/grpc_calls.hpp"
 #include "net/grpc/connection.hpp"
-#include "net/http/node_mark.hpp"
-#include "net/http/open_files.hpp"
-#include "net/url_login.hpp"
+#include "net/http/fd_limit.hpp"
+#include "net/http/served_by_header.hpp"
+#include "net/url_userinfo.hpp"
 
 #include <algorithm>
 #include <chrono>

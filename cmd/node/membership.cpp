@@ -1,11 +1,11 @@
 #include "cmd/node/membership.hpp"
 
-#include "cmd/cli/call.hpp"
+#include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/log/log.hpp"
-#include "net/api/kv.hpp"
+#include "cmd/logging/log.hpp"
+#include "net/api/routes.hpp"
 #include "net/http/client.hpp"
-#include "net/http/node_mark.hpp"
+#include "net/http/served_by_header.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/json.hpp>

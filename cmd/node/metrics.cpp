@@ -2,7 +2,7 @@
 
 #include "cmd/node/http.hpp"
 #include "cmd/node/node.hpp"
-#include "net/api/kv.hpp"
+#include "net/api/routes.hpp"
 
 #include <algorithm>
 #include <array>

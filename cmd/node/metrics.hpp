@@ -3,11 +3,11 @@
 #include "cmd/node/options.hpp"
 #include "cmd/node/request_times.hpp"
 #include "core/kv/request.hpp"
-#include "net/events/stream.hpp"
 #include "net/histogram.hpp"
 #include "net/http/threads.hpp"
 #include "net/metrics/text.hpp"
-#include "net/peers/figures.hpp"
+#include "net/peers/stats.hpp"
+#include "net/sinks/stream.hpp"
 
 #include <cstdint>
 #include <map>

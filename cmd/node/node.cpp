@@ -1,18 +1,18 @@
 #include "cmd/node/node.hpp"
 
 #include "cmd/cli/credentials.hpp"
-#include "cmd/cli/hangup.hpp"
-#include "cmd/cli/machine.hpp"
-#include "cmd/log/log.hpp"
-#include "cmd/node/check.hpp"
-#include "cmd/node/founding.hpp"
+#include "cmd/cli/log_reopen.hpp"
+#include "cmd/cli/system_info.hpp"
+#include "cmd/logging/log.hpp"
+#include "cmd/node/bootstrap.hpp"
 #include "cmd/node/http.hpp"
+#include "cmd/node/open_store.hpp"
+#include "cmd/node/preflight.hpp"
 #include "cmd/node/process.hpp"
-#include "cmd/node/store.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/http/open_files.hpp"
+#include "net/http/fd_limit.hpp"
 #include "net/tls/certificates.hpp"
-#include "store/state/removal.hpp"
+#include "store/state/wipe.hpp"
 
 #include <chrono>
 #include <csignal>

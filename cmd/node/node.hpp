@@ -2,7 +2,7 @@
 
 #include "cmd/node/options.hpp"
 #include "core/event/event.hpp"
-#include "net/events/stream.hpp"
+#include "net/sinks/stream.hpp"
 
 namespace graftd {
 

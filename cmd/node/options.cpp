@@ -2,13 +2,13 @@
 
 #include "cmd/cli/arguments.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/cli/machine.hpp"
-#include "cmd/cli/values.hpp"
+#include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/system_info.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/limits.hpp"
-#include "cmd/node/store.hpp"
+#include "cmd/node/open_store.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/url_login.hpp"
+#include "net/url_userinfo.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/cli/arguments.hpp"
-#include "cmd/log/log.hpp"
+#include "cmd/logging/log.hpp"
 #include "core/host_port.hpp"
 #include "core/raft/options.hpp"
 #include "core/types.hpp"
@@ -37,7 +37,7 @@ struct NodeOptions {
   bool insecure = false;          // the network is trusted
   bool client_cert_auth = false;  // every TLS handshake on the client port needs a certificate
   bool loopback_only = true;      // it is not, and there are no certificates
-  // Names with a dot under which browsers may reach this node (net/http/guard.hpp).
+  // Names with a dot under which browsers may reach this node (net/http/origin_check.hpp).
   std::vector<std::string> hosts;
   // That this process can have open at once; HTTP clients leave some to the others.
   std::size_t files_max = 65536;
@@ -72,7 +72,7 @@ struct NodeOptions {
 // A flag of `graftd node` with a value that is text for now; limits are in cmd/node/limits.hpp.
 struct NodeFlag {
   const char* name;   // without its dash
-  const char* value;  // as FlagText::value (cmd/manual.hpp)
+  const char* value;  // as FlagText::value (cmd/command_spec.hpp)
   const char* help;
 };
 

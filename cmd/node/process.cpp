@@ -1,13 +1,13 @@
 #include "cmd/node/process.hpp"
 
-#include "cmd/cli/machine.hpp"
-#include "cmd/log/log.hpp"
+#include "cmd/cli/system_info.hpp"
+#include "cmd/logging/log.hpp"
 #include "cmd/node/addresses.hpp"
-#include "cmd/node/founding.hpp"
+#include "cmd/node/bootstrap.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/process_state.hpp"
-#include "core/event/line.hpp"
-#include "net/api/faults.hpp"
+#include "core/event/json_line.hpp"
+#include "net/api/chaos.hpp"
 
 #include <boost/asio/post.hpp>
 

@@ -1,19 +1,19 @@
 #pragma once
 
-#include "cmd/news/news.hpp"
-#include "cmd/news/service.hpp"
-#include "cmd/node/disk.hpp"
-#include "cmd/node/founding.hpp"
+#include "cmd/node/bootstrap.hpp"
+#include "cmd/node/disk_threads.hpp"
 #include "cmd/node/http.hpp"
 #include "cmd/node/membership.hpp"
 #include "cmd/node/process.hpp"
-#include "cmd/node/replica_loop.hpp"
-#include "net/alarm.hpp"
-#include "net/events/stream.hpp"
+#include "cmd/nodelog/operator_log.hpp"
+#include "cmd/nodelog/sd_notify.hpp"
+#include "core/replica/replica_loop.hpp"
 #include "net/histogram.hpp"
+#include "net/lazy_timer.hpp"
 #include "net/metrics/process.hpp"
 #include "net/peers/network.hpp"
-#include "store/roomy_heap.hpp"
+#include "net/sinks/stream.hpp"
+#include "store/heap_reservation.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>

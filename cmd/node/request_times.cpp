@@ -1,6 +1,6 @@
 #include "cmd/node/request_times.hpp"
 
-#include "net/api/answer.hpp"
+#include "net/api/responses.hpp"
 
 #include <variant>
 

@@ -1,7 +1,7 @@
 #include "cmd/vizor/certs.hpp"
 
 #include "cmd/cli/arguments.hpp"
-#include "cmd/log/log.hpp"
+#include "cmd/logging/log.hpp"
 #include "net/tls/certificates.hpp"
 
 #include <CLI/CLI.hpp>

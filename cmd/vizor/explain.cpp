@@ -2,10 +2,10 @@
 
 #include "cmd/cli/arguments.hpp"
 #include "cmd/subcommands.hpp"
-#include "core/json_text.hpp"
-#include "viz/foreign/logs.hpp"
-#include "viz/foreign/summary.hpp"
-#include "viz/story/story.hpp"
+#include "core/json_writer.hpp"
+#include "viz/explain/logs.hpp"
+#include "viz/explain/summary.hpp"
+#include "viz/timeline/timeline.hpp"
 
 #include <CLI/CLI.hpp>
 

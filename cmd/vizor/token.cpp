@@ -2,7 +2,7 @@
 
 #include "cmd/cli/arguments.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/secret.hpp"
+#include "net/password_hash.hpp"
 #include "viz/server/tokens.hpp"
 
 #include <cerrno>

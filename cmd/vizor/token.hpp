@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/manual.hpp"
+#include "cmd/command_spec.hpp"
 
 #include <iosfwd>
 #include <string>

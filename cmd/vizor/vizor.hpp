@@ -2,7 +2,7 @@
 
 #include "cmd/cli/arguments.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/log/log_line.hpp"
+#include "cmd/logging/log_line.hpp"
 #include "viz/server/server.hpp"
 
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/log/log.hpp"
+#include "cmd/logging/log.hpp"
 #include "viz/log_notice.hpp"
 
 namespace graftd {

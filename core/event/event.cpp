@@ -1,6 +1,6 @@
 #include "core/event/event.hpp"
 
-#include "core/event/fields.hpp"
+#include "core/event/field_writer.hpp"
 #include "core/overloaded.hpp"
 
 #include <optional>

@@ -2,7 +2,7 @@
 
 #include "core/configuration.hpp"
 #include "core/entry.hpp"
-#include "core/event/process.hpp"
+#include "core/event/process_events.hpp"
 #include "core/types.hpp"
 
 #include <cstdint>

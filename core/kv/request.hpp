@@ -254,12 +254,13 @@ struct StatusReport {
   std::uint64_t waiting_bytes = 0;
   std::uint64_t uncommitted_bytes = 0;  // appended, and not known to be committed
   std::uint64_t leader_changes = 0;     // leaderships that this server has seen since its start
-  std::uint64_t refused_messages = 0;   // that no member sends (core/raft/flaws.cpp), since then
+  std::uint64_t refused_messages =
+      0;  // that no member sends (core/raft/validation.cpp), since then
   // Milliseconds since this server last heard from a leader; 0 in the leader; -1: never.
   std::int64_t leader_contact_ms = -1;
   // Has applied all that it knows to be committed, and what its leader had committed lately.
   bool caught_up = false;
-  // The cluster went on without what was confirmed here (core/raft/starts.cpp).
+  // The cluster went on without what was confirmed here (core/raft/incarnations.cpp).
   bool overruled = false;
   Index committed_lately;  // by the leader, as far as this server heard
   std::string refuses;     // why it takes no requests for keys; empty: it does
@@ -280,7 +281,7 @@ enum class ErrorCode : std::uint8_t {
   key_missing,      // that was to be changed
   key_repeated,     // written twice by one transaction
   forbidden,        // the caller lacks a permission
-  auth_changed,     // the request's AuthGuard is stale; net/access authorizes it again
+  auth_changed,     // the request's AuthGuard is stale; net/auth authorizes it again
   unauthenticated,  // the caller is unknown; never sent between members
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/command.hpp"
-#include "core/kv/name_filter.hpp"
+#include "core/kv/expired_session_filter.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>

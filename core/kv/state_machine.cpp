@@ -1,8 +1,8 @@
 #include "core/kv/state_machine.hpp"
 
 #include "core/ensure.hpp"
+#include "core/kv/auth_key.hpp"
 #include "core/kv/command.hpp"
-#include "core/kv/roster_key.hpp"
 
 #include <utility>
 

@@ -32,7 +32,7 @@ struct AppendReply {
   Index hint_index;
   Term hint_term;
   std::uint64_t round = 0;
-  // A start of the sender that it has forgotten (core/raft/starts.cpp); 0: none.
+  // A start of the sender that it has forgotten (core/raft/incarnations.cpp); 0: none.
   Incarnation forgot{};
 };
 
@@ -123,7 +123,7 @@ struct Message {
 std::string_view kind_of(const MessageBody& body);
 
 // The newest and the oldest version of the peer protocol and of the log entries that this build
-// understands. A link uses the newest version that both ends support (net/peers/greeting.hpp). A
+// understands. A link uses the newest version that both ends support (net/peers/handshake.hpp). A
 // later version may write a new kind of entry only when Raft::all_speak() is true for it.
 constexpr std::uint8_t wire_version = 6;
 constexpr std::uint8_t wire_version_oldest = 6;

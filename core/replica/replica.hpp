@@ -10,7 +10,7 @@ namespace graftd {
 
 // The whole replica without its outside world: Raft, key-value state, waiting requests. It never
 // blocks, never fails, never looks at a clock. One owner calls it, from one thread at a time:
-// cmd/node/node in the program, test/sim in the simulator.
+// cmd/node/node in the program, cmd/sim in the simulator.
 class Replica {
  public:
   Replica(Identity identity, Options options, Recovered recovered, Moment now);
@@ -43,7 +43,7 @@ class Replica {
   MembersReport members(Instant now) const;
   // The log entry that it came with: of two configurations the one of the later entry is newer.
   Index configuration_index() const;
-  // What another server should know of itself (core/raft/starts.cpp).
+  // What another server should know of itself (core/raft/incarnations.cpp).
   std::optional<Incarnation> last_start_of(const NodeId& peer, DirectoryId directory) const;
 
  private:

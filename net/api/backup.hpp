@@ -2,9 +2,9 @@
 
 #include "core/kv/backup.hpp"
 #include "core/kv/request.hpp"
-#include "net/api/answer.hpp"
-#include "net/api/ask_replica.hpp"
-#include "net/api/asked.hpp"
+#include "net/api/responses.hpp"
+#include "net/api/route_request.hpp"
+#include "net/api/submit.hpp"
 #include "net/http/server.hpp"
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "net/api/keys.hpp"
 
-#include "net/api/body.hpp"
+#include "net/api/body_parser.hpp"
+#include "net/api/idempotency_key.hpp"
 #include "net/api/leases.hpp"
-#include "net/api/session.hpp"
 
 #include <algorithm>
 #include <optional>

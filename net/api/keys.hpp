@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/api/asked.hpp"
+#include "net/api/route_request.hpp"
 
 // What is asked of keys, a reader for each route.
 

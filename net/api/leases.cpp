@@ -1,9 +1,9 @@
 #include "net/api/leases.hpp"
 
-#include "core/json_text.hpp"
-#include "net/api/body.hpp"
-#include "net/api/cells.hpp"
-#include "net/api/session.hpp"
+#include "core/json_writer.hpp"
+#include "net/api/body_parser.hpp"
+#include "net/api/idempotency_key.hpp"
+#include "net/api/key_value_json.hpp"
 
 #include <optional>
 #include <string>

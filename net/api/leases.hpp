@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/kv/request.hpp"
-#include "net/api/asked.hpp"
-#include "net/api/kv.hpp"
+#include "net/api/route_request.hpp"
+#include "net/api/routes.hpp"
 #include "net/http/message.hpp"
 
 namespace graftd {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/api/kv.hpp"
+#include "net/api/routes.hpp"
 
 #include <string>
 #include <string_view>

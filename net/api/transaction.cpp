@@ -1,9 +1,9 @@
 #include "net/api/transaction.hpp"
 
-#include "core/json_text.hpp"
-#include "net/api/cells.hpp"
+#include "core/json_writer.hpp"
+#include "net/api/idempotency_key.hpp"
+#include "net/api/key_value_json.hpp"
 #include "net/api/leases.hpp"
-#include "net/api/session.hpp"
 #include "net/base64.hpp"
 
 #include <boost/json/parse.hpp>

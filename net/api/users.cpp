@@ -1,10 +1,10 @@
 #include "net/api/users.hpp"
 
 #include "core/duration.hpp"
-#include "core/json_text.hpp"
-#include "net/access/edits.hpp"
-#include "net/api/answer.hpp"
-#include "net/api/asked.hpp"
+#include "core/json_writer.hpp"
+#include "net/api/responses.hpp"
+#include "net/api/route_request.hpp"
+#include "net/auth/auth_edits.hpp"
 #include "net/base64.hpp"
 
 #include <boost/json/parse.hpp>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "net/access/changes.hpp"
-#include "net/api/kv.hpp"
+#include "net/api/routes.hpp"
+#include "net/auth/auth_operations.hpp"
 #include "net/http/server.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 #include "net/api/watch.hpp"
 
-#include "core/json_text.hpp"
-#include "net/api/cells.hpp"
+#include "core/json_writer.hpp"
+#include "net/api/key_value_json.hpp"
 
 #include <algorithm>
 #include <optional>

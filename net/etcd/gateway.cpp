@@ -1,7 +1,7 @@
 #include "net/etcd/gateway.hpp"
 
 #include "net/api/users.hpp"
-#include "net/etcd/admission.hpp"
+#include "net/etcd/authenticated_call.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 

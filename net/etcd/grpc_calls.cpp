@@ -1,6 +1,6 @@
 #include "net/etcd/grpc_calls.hpp"
 
-#include "net/etcd/admission.hpp"
+#include "net/etcd/authenticated_call.hpp"
 
 #include <string>
 #include <utility>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/etcd/store.hpp"
+#include "net/etcd/service_context.hpp"
 #include "net/grpc/call.hpp"
 
 #include <memory>

@@ -1,6 +1,6 @@
 #include "net/etcd/json.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "net/base64.hpp"
 
 #include <boost/json/parse.hpp>

@@ -1,6 +1,6 @@
 #include "net/etcd/leases.hpp"
 
-#include "net/etcd/decide.hpp"
+#include "net/etcd/submit_txn.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,12 +1,12 @@
 #include "net/etcd/methods.hpp"
 
+#include "net/etcd/auth.hpp"
 #include "net/etcd/cluster.hpp"
 #include "net/etcd/leases.hpp"
-#include "net/etcd/queues.hpp"
+#include "net/etcd/lock_election.hpp"
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/snapshots.hpp"
 #include "net/etcd/transactions.hpp"
-#include "net/etcd/users.hpp"
 #include "net/etcd/watches.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/access/need.hpp"
+#include "net/auth/required_permission.hpp"
 #include "net/etcd/call.hpp"
 
 #include <memory>

@@ -1,7 +1,7 @@
 #include "net/etcd/transactions.hpp"
 
-#include "net/etcd/decide.hpp"
-#include "net/etcd/operations.hpp"
+#include "net/etcd/submit_txn.hpp"
+#include "net/etcd/txn_convert.hpp"
 
 #include <memory>
 #include <utility>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "net/certified.hpp"
+#include "net/peer_identity.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "net/grpc/call.hpp"
-#include "net/http/takeover.hpp"
+#include "net/http/protocol_upgrade.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "net/grpc/connection.hpp"
-#include "net/grpc/stream.hpp"
+#include "net/grpc/message_framing.hpp"
 
 #include <array>
 #include <cstddef>

@@ -1,8 +1,8 @@
 #include "net/http/client.hpp"
 
-#include "core/characters.hpp"
-#include "net/http/rules.hpp"
-#include "net/http/wire.hpp"
+#include "core/ascii.hpp"
+#include "net/http/blocking_transport.hpp"
+#include "net/http/syntax.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>

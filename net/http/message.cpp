@@ -1,7 +1,7 @@
 #include "net/http/message.hpp"
 
-#include "core/characters.hpp"
-#include "core/json_text.hpp"
+#include "core/ascii.hpp"
+#include "core/json_writer.hpp"
 
 #include <algorithm>
 #include <array>

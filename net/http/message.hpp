@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/certified.hpp"
+#include "net/peer_identity.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -51,7 +51,8 @@ struct HttpResponse {
   unsigned status = 200;
   HttpHeaders headers;
   std::string body;
-  // What was asked for, in the handler's own numbering from 1, for net/http/times.hpp; 0: none.
+  // What was asked for, in the handler's own numbering from 1, for net/http/latency_metrics.hpp; 0:
+  // none.
   std::size_t route = 0;
   // Empty: the body is whole. Else it goes on in pieces: this is called whenever the client has
   // taken what there was, so that a slow one has nothing piling up. The connection ends with it.

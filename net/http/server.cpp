@@ -1,6 +1,6 @@
 #include "net/http/server.hpp"
 
-#include "net/http/head.hpp"
+#include "net/http/header_parser.hpp"
 #include "net/http/server_state.hpp"
 #include "net/http/session.hpp"
 

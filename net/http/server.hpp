@@ -1,10 +1,10 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "net/http/guard.hpp"
+#include "net/http/latency_metrics.hpp"
 #include "net/http/message.hpp"
-#include "net/http/refusals.hpp"
-#include "net/http/times.hpp"
+#include "net/http/origin_check.hpp"
+#include "net/http/rejection_log.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -135,8 +135,8 @@ using HttpHandler = std::function<void(HttpRequest, HttpRespond)>;
 // thread, or before it runs. Answers leave in the order of the requests: the next request of a
 // connection is read when the answer to the one before is written.
 //
-// What it refuses by itself, and how, is the table in test/net/http/head_test.cpp. A body has a
-// Content-Length or comes in chunks, and both together are answered 400; any other
+// What it refuses by itself, and how, is the table in test/net/http/header_parser_test.cpp. A body
+// has a Content-Length or comes in chunks, and both together are answered 400; any other
 // Transfer-Encoding is answered 501.
 class HttpServer {
  public:

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "net/http/protocol_upgrade.hpp"
 #include "net/http/server.hpp"
 #include "net/http/socket.hpp"
-#include "net/http/takeover.hpp"
 #include "net/http/websocket.hpp"
 
 #include <functional>

@@ -1,6 +1,6 @@
 #include "net/http/session.hpp"
 
-#include "net/http/arrival.hpp"
+#include "net/http/receive_timestamp.hpp"
 #include "net/http/server_state.hpp"
 #include "net/tls/certificates.hpp"
 

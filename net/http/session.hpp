@@ -1,7 +1,7 @@
 #pragma once
 
-#include "net/http/chunks.hpp"
-#include "net/http/head.hpp"
+#include "net/http/chunked_decoder.hpp"
+#include "net/http/header_parser.hpp"
 #include "net/http/server_state.hpp"
 #include "net/http/socket.hpp"
 

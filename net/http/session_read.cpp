@@ -1,5 +1,5 @@
 // What a connection reads.
-#include "net/http/arrival.hpp"
+#include "net/http/receive_timestamp.hpp"
 #include "net/http/server_state.hpp"
 #include "net/http/session.hpp"
 

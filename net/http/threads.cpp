@@ -1,6 +1,6 @@
 #include "net/http/threads.hpp"
 
-#include "net/http/takeover.hpp"
+#include "net/http/protocol_upgrade.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>

@@ -3,7 +3,7 @@
 #include "core/configuration.hpp"
 #include "core/raft/effects.hpp"
 #include "net/peers/frame.hpp"
-#include "net/peers/greeting.hpp"
+#include "net/peers/handshake.hpp"
 #include "net/peers/stream.hpp"
 
 #include <boost/asio/io_context.hpp>

@@ -4,9 +4,9 @@
 #include "core/event/event.hpp"
 #include "core/raft/effects.hpp"
 #include "core/raft/message.hpp"
-#include "net/peers/figures.hpp"
 #include "net/peers/frame.hpp"
 #include "net/peers/link_faults.hpp"
+#include "net/peers/stats.hpp"
 
 #include <cstdint>
 #include <functional>

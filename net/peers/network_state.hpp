@@ -1,10 +1,10 @@
 #pragma once
 
+#include "net/discovery/address_selection.hpp"
 #include "net/peers/inbound.hpp"
 #include "net/peers/link_faults.hpp"
 #include "net/peers/network.hpp"
 #include "net/peers/outbound.hpp"
-#include "net/places/search.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

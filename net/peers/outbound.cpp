@@ -3,7 +3,7 @@
 #include "core/entry.hpp"
 #include "core/host_port.hpp"
 #include "core/raft/message.hpp"
-#include "net/peers/greeting.hpp"
+#include "net/peers/handshake.hpp"
 #include "net/tls/certificates.hpp"
 
 #include <boost/asio/connect.hpp>

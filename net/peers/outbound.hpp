@@ -2,9 +2,9 @@
 
 #include "core/raft/effects.hpp"
 #include "core/random.hpp"
-#include "net/name_lookup.hpp"
+#include "net/dns_resolver.hpp"
 #include "net/peers/frame.hpp"
-#include "net/peers/greeting.hpp"
+#include "net/peers/handshake.hpp"
 #include "net/peers/stream.hpp"
 
 #include <boost/asio/io_context.hpp>

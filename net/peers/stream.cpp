@@ -4,7 +4,7 @@
 #include "core/overloaded.hpp"
 #include "core/raft/message.hpp"
 #include "net/peers/frame.hpp"
-#include "net/peers/greeting.hpp"
+#include "net/peers/handshake.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/raft/message.hpp"
-#include "net/peers/figures.hpp"
 #include "net/peers/frame.hpp"
+#include "net/peers/stats.hpp"
 #include "net/tls/socket.hpp"
 
 #include <boost/asio/ip/tcp.hpp>

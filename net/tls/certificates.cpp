@@ -1,7 +1,7 @@
 #include "net/tls/certificates.hpp"
 
+#include "net/tls/handshake_worker.hpp"
 #include "net/tls/openssl.hpp"
-#include "net/tls/worker.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/tls/authority.hpp"
+#include "net/tls/ca.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #include "net/tls/client_socket.hpp"
 
-#include "net/name_lookup.hpp"
+#include "net/dns_resolver.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/tls/openssl.hpp"
 

@@ -1,7 +1,7 @@
 #include "net/tls/socket.hpp"
 
 #include "net/tls/certificates.hpp"
-#include "net/tls/worker.hpp"
+#include "net/tls/handshake_worker.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>

@@ -2,11 +2,11 @@
 
 #include "core/ensure.hpp"
 #include "core/entry.hpp"
+#include "store/coalescing_vfs.hpp"
 #include "store/data_directory.hpp"
 #include "store/database_file.hpp"
-#include "store/gathered_files.hpp"
-#include "store/log/starts.hpp"
-#include "store/log/wal.hpp"
+#include "store/log/incarnations_file.hpp"
+#include "store/log/wal_check.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -167,7 +167,7 @@ std::unique_ptr<CheckedLog> check_log(DataDirectory& directory, const NodeId& ex
 }
 
 // The WAL goes into raft.db first, so that the next commit starts it anew: what a crash left torn
-// behind its end never mixes with what comes now (store/log/wal.hpp). Where nothing in it is
+// behind its end never mixes with what comes now (store/log/wal_check.hpp). Where nothing in it is
 // whole there is nothing to start anew from, and it is emptied, as in an orderly stop.
 void count_start(DataDirectory& directory, CheckedLog& log, Incarnation before) {
   Identity& identity = log.stored.identity;

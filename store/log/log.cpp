@@ -5,8 +5,8 @@
 #include "store/data_directory.hpp"
 #include "store/failed_write.hpp"
 #include "store/log/files.hpp"
+#include "store/log/incarnations_file.hpp"
 #include "store/log/recovery.hpp"
-#include "store/log/starts.hpp"
 #include "store/log/tables.hpp"
 
 #include <algorithm>

@@ -3,12 +3,12 @@
 #include "core/kv/snapshot.hpp"
 #include "store/data_directory.hpp"
 #include "store/database_file.hpp"
+#include "store/heap_reservation.hpp"
 #include "store/log/recovery.hpp"
 #include "store/log/tables.hpp"
-#include "store/paced_files.hpp"
-#include "store/roomy_heap.hpp"
-#include "store/state/runs.hpp"
+#include "store/state/sorted_runs.hpp"
 #include "store/state/tables.hpp"
+#include "store/throttled_vfs.hpp"
 
 #include <future>
 #include <optional>

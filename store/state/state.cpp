@@ -5,9 +5,9 @@
 #include "store/data_directory.hpp"
 #include "store/failed_write.hpp"
 #include "store/log/files.hpp"
-#include "store/paced_files.hpp"
 #include "store/state/recovery.hpp"
-#include "store/state/runs.hpp"
+#include "store/state/sorted_runs.hpp"
+#include "store/throttled_vfs.hpp"
 
 #include <algorithm>
 #include <stdexcept>

@@ -38,8 +38,8 @@ class StateStore {
   static constexpr std::size_t runs_usual = 64;
 
   // What can wait, a bit at a time: merges what was saved, when there are so many runs of it
-  // (store/state/runs.hpp) or they are large, and gives space back that old states took. True:
-  // there is more to do, and space to do it in.
+  // (store/state/sorted_runs.hpp) or they are large, and gives space back that old states took.
+  // True: there is more to do, and space to do it in.
   bool tidy(std::size_t runs = runs_usual);
 
  private:

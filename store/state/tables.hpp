@@ -21,7 +21,7 @@ struct HeadRow {
   SnapshotHead head;
 };
 
-// A row of `run`: some of its writes, as bytes (store/state/runs.hpp).
+// A row of `run`: some of its writes, as bytes (store/state/sorted_runs.hpp).
 struct RunPart {
   std::uint64_t run = 0;
   std::uint64_t part = 0;

@@ -24,7 +24,7 @@ import tempfile
 import threading
 import time
 
-import beside
+import compare_builds
 import clusters
 import etcd_benchmark
 import large
@@ -308,14 +308,14 @@ def main():
     parser.add_argument("--beside", action="append")
     known = PARTS
     if parser.parse_args().beside:
-        known = beside.PARTS
+        known = compare_builds.PARTS
         parser.set_defaults(rounds=36, seconds=0.15, only="puts,gets")
     options = parser.parse_args()
     parts = options.only.split(",")
     if unknown := set(parts) - set(known):
         parser.error(f"there is no part {', '.join(unknown)}; there are {', '.join(known)}")
     if options.beside:
-        beside.compare(parts, options)
+        compare_builds.compare(parts, options)
         return 0
     comparison = Comparison(options)
     print(versions())

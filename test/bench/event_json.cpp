@@ -1,4 +1,4 @@
-#include "core/event/line.hpp"
+#include "core/event/json_line.hpp"
 
 #include <benchmark/benchmark.h>
 #include <string>

@@ -1,6 +1,6 @@
-#include "net/api/answer.hpp"
-#include "net/api/kv.hpp"
-#include "net/http/head.hpp"
+#include "net/api/responses.hpp"
+#include "net/api/routes.hpp"
+#include "net/http/header_parser.hpp"
 
 #include <benchmark/benchmark.h>
 #include <string>

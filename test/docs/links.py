@@ -93,7 +93,7 @@ def check_pictures(root, pages):
         size = os.path.getsize(file) if os.path.exists(file) else 0
         if size > PICTURE_BYTES_MAX:
             yield Finding(f"{where}: {path} has {size:,} bytes; {PICTURE_BYTES_MAX:,} are the "
-                          "limit: pack it, as test/e2e/picture.py does")
+                          "limit: pack it, as test/e2e/screenshots.py does")
 
 
 def findings(root, pages):

@@ -1,6 +1,6 @@
 """Members of two versions serve together: a cluster is rolled over to this version, and back.
 
-GRAFTD_BEFORE names the program of the previous release, which scripts/before.sh builds. Without it
+GRAFTD_BEFORE names the program of the previous release, which scripts/with-previous-release.sh builds. Without it
 the test is a rolling restart of this version, which keeps the test itself working.
 """
 

@@ -10,7 +10,7 @@ import time
 import unittest
 
 from harness import Cluster, Vizor, serial, wait_until
-from pages import SECONDS, Page, Sender, cpu_s, load, percentile, resident_bytes
+from ui_clients import SECONDS, Page, Sender, cpu_s, load, percentile, resident_bytes
 from vizor_test import run
 
 RATE = 5000

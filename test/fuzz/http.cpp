@@ -1,8 +1,8 @@
 // What a client sends to a node: whole connections over loopback, and what the API makes of them.
 
 #include "core/ensure.hpp"
-#include "net/api/answer.hpp"
-#include "net/api/kv.hpp"
+#include "net/api/responses.hpp"
+#include "net/api/routes.hpp"
 #include "test/fuzz/fuzz.hpp"
 #include "test/fuzz/loopback.hpp"
 

@@ -1,6 +1,6 @@
 #include "test/scenarios/commands.hpp"
 
-#include "test/sim/lines/describe.hpp"
+#include "cmd/sim/output/describe.hpp"
 
 #include <algorithm>
 #include <chrono>

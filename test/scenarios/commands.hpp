@@ -1,6 +1,6 @@
 #pragma once
 
-#include "test/scenarios/stage.hpp"
+#include "test/scenarios/scenario_cluster.hpp"
 
 #include <map>
 #include <string>

@@ -78,7 +78,7 @@ bool play_apart(const std::string& file) {
 std::vector<std::string> stories_in(const std::string& folder) {
   std::vector<std::string> files;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
-    if (entry.path().extension() == ".story") {
+    if (entry.path().extension() == ".scenario") {
       files.push_back(entry.path().string());
     }
   }

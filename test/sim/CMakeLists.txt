@@ -1,44 +1,28 @@
-# The simulator: the real replica and the real loop, on a simulated network, disk and clock.
-file(GLOB sources CONFIGURE_DEPENDS *.cpp check/*.cpp lines/*.cpp)
-list(FILTER sources EXCLUDE REGEX "_test\\.cpp$|/main\\.cpp$|/chaos_sim\\.cpp$|/run_file\\.cpp$")
-graftd_unity(sources graftd_sim_lib)
-add_library(graftd_sim_lib STATIC ${sources} ${PROJECT_SOURCE_DIR}/cmd/node/replica_loop.cpp)
-target_link_libraries(graftd_sim_lib PRIVATE graftd_settings PUBLIC graftd_core graftd_net_places graftd_viz_check)
+# The programs that run the simulator (cmd/sim) over many seeds, and the simulator's own tests.
 
-# `graftd chaos sim` and `graftd vizor lessons`, which the executable links.
-file(GLOB sources CONFIGURE_DEPENDS lessons/*.cpp)
-list(FILTER sources EXCLUDE REGEX "_test\\.cpp$")
-list(APPEND sources lines/chaos_sim.cpp lines/run_file.cpp)
-graftd_unity(sources graftd_sim_command)
-add_library(graftd_sim_command STATIC ${sources})
-target_link_libraries(
-  graftd_sim_command
-  PRIVATE graftd_settings CLI11::CLI11
-  PUBLIC graftd_sim_lib graftd_cmd_cli graftd_cmd_log graftd_viz_server)
-
-# The stores of the program on a disk held in memory. It goes before graftd_store, of which it
-# replaces what ends the process.
-file(GLOB sources CONFIGURE_DEPENDS store/*.cpp)
+# The real SQLite store on a simulated disk. This library precedes graftd_store when linking, because
+# it replaces the function that exits the process after a failed write.
+file(GLOB sources CONFIGURE_DEPENDS store/*.cpp workers.cpp)
 list(FILTER sources EXCLUDE REGEX "_test\\.cpp$")
 graftd_unity(sources graftd_sim_storage)
 add_library(graftd_sim_storage STATIC ${sources})
 target_link_libraries(
   graftd_sim_storage
   PRIVATE graftd_settings SQLite::SQLite3
-  PUBLIC graftd_sim_lib graftd_store)
+  PUBLIC graftd_cmd_sim graftd_store)
 
-# Vizor's story of such runs, held against what was done.
-file(GLOB sources CONFIGURE_DEPENDS story/*.cpp)
+# Compares vizor's incident timeline of a simulated run with the faults that were injected.
+file(GLOB sources CONFIGURE_DEPENDS timeline/*.cpp workers.cpp)
 list(FILTER sources EXCLUDE REGEX "_test\\.cpp$|/main\\.cpp$")
-graftd_unity(sources graftd_sim_story)
-add_library(graftd_sim_story STATIC ${sources})
+graftd_unity(sources graftd_sim_timeline)
+add_library(graftd_sim_timeline STATIC ${sources})
 target_link_libraries(
-  graftd_sim_story
+  graftd_sim_timeline
   PRIVATE graftd_settings
-  PUBLIC graftd_sim_lib graftd_viz_story)
-add_executable(graftd_story_sim story/main.cpp)
-target_link_libraries(graftd_story_sim PRIVATE graftd_settings graftd_sim_story CLI11::CLI11)
-set_target_properties(graftd_story_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  PUBLIC graftd_cmd_sim graftd_viz_timeline)
+add_executable(graftd_timeline_sim timeline/main.cpp)
+target_link_libraries(graftd_timeline_sim PRIVATE graftd_settings graftd_sim_timeline CLI11::CLI11)
+set_target_properties(graftd_timeline_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 add_executable(graftd_sim main.cpp)
 target_link_libraries(graftd_sim PRIVATE graftd_settings graftd_sim_storage CLI11::CLI11)
@@ -49,21 +33,17 @@ if(GRAFTD_TCMALLOC AND NOT GRAFTD_SANITIZE)
   target_link_libraries(graftd_sim PRIVATE ${GRAFTD_TCMALLOC})
 endif()
 
-foreach(target graftd_sim_lib graftd_sim_command graftd_sim_storage graftd_sim_story graftd_story_sim
-               graftd_sim)
+foreach(target graftd_sim_storage graftd_sim_timeline graftd_timeline_sim graftd_sim)
   graftd_precompile(${target} json)
 endforeach()
-foreach(target graftd_sim_command graftd_story_sim graftd_sim)
+foreach(target graftd_timeline_sim graftd_sim)
   target_compile_options(${target} PRIVATE ${graftd_cold_options})
 endforeach()
 
-file(GLOB sources CONFIGURE_DEPENDS story/*_test.cpp)
-graftd_add_test(sim_story_test ${sources} LIBRARIES graftd_sim_story)
-file(GLOB sources CONFIGURE_DEPENDS *_test.cpp */*_test.cpp)
-list(FILTER sources EXCLUDE REGEX "/story/|/lessons/")
+file(GLOB sources CONFIGURE_DEPENDS timeline/*_test.cpp)
+graftd_add_test(sim_timeline_test ${sources} LIBRARIES graftd_sim_timeline)
+file(GLOB sources CONFIGURE_DEPENDS *_test.cpp store/*_test.cpp)
 graftd_add_test(sim_test ${sources} LIBRARIES graftd_sim_storage)
-file(GLOB sources CONFIGURE_DEPENDS lessons/*_test.cpp)
-graftd_add_test(sim_lessons_test ${sources} LIBRARIES graftd_sim_storage graftd_sim_command)
 
 # graftd_simulate(SUITE NAME COMMAND...)
 function(graftd_simulate suite name)
@@ -73,11 +53,11 @@ endfunction()
 
 # Each seed is one simulated minute of a cluster under faults. --storage real runs the SQLite store
 # on a simulated disk, --stream feeds the events to vizor's checker, --twice checks determinism, and
-# graftd_story_sim checks that vizor names the right leaders and causes.
+# graftd_timeline_sim checks that vizor names the right leaders and causes.
 graftd_simulate(sim sim graftd_sim --seeds 1..150 --seconds 60)
 graftd_simulate(sim sim_storage graftd_sim --seeds 1..30 --seconds 60 --storage real)
 graftd_simulate(sim sim_stream graftd_sim --seeds 1..20 --seconds 60 --stream)
-graftd_simulate(sim sim_story graftd_story_sim --seeds 1..20)
+graftd_simulate(sim sim_timeline graftd_timeline_sim --seeds 1..20)
 graftd_simulate(sim sim_strangers graftd_sim --seeds 1..20 --seconds 60 --strangers)
 graftd_simulate(sim sim_twice graftd_sim --seeds 1001..1020 --seconds 60 --twice)
 graftd_simulate(sim sim_storage_twice graftd_sim --seeds 1001..1020 --seconds 20 --storage real --twice)
@@ -91,9 +71,9 @@ graftd_simulate(sim-full sim_storage_full graftd_sim --seeds 1..${seeds_storage}
                 --storage real --within 120)
 graftd_simulate(sim-full sim_stream_full graftd_sim --seeds 1..${seeds_stream} --seconds 60 --stream
                 --within 120)
-graftd_simulate(sim-full sim_story_full graftd_story_sim --seeds 1..200)
+graftd_simulate(sim-full sim_timeline_full graftd_timeline_sim --seeds 1..200)
 
 graftd_simulate(sim-long sim_long graftd_sim --seeds 100001..120000 --seconds 60)
 graftd_simulate(sim-long sim_storage_long graftd_sim --seeds 100001..110000 --seconds 60 --storage real)
 graftd_simulate(sim-long sim_stream_long graftd_sim --seeds 1..10000 --seconds 60 --stream)
-graftd_simulate(sim-long sim_story_long graftd_story_sim --seeds 1..1000)
+graftd_simulate(sim-long sim_timeline_long graftd_timeline_sim --seeds 1..1000)

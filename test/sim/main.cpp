@@ -1,4 +1,4 @@
-#include "test/sim/simulation.hpp"
+#include "cmd/sim/simulation.hpp"
 #include "test/sim/store/real_storage.hpp"
 #include "test/sim/workers.hpp"
 

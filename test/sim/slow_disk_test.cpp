@@ -1,4 +1,4 @@
-#include "test/sim/cluster.hpp"
+#include "cmd/sim/cluster.hpp"
 
 #include <doctest/doctest.h>
 

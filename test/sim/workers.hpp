@@ -1,7 +1,7 @@
 #pragma once
 
-#include "test/sim/counts.hpp"
-#include "test/sim/story/trouble.hpp"
+#include "cmd/sim/coverage.hpp"
+#include "test/sim/timeline/leader_faults.hpp"
 
 #include <cstdint>
 #include <functional>

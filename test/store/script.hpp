@@ -1,7 +1,7 @@
 #pragma once
 
+#include "cmd/sim/disk.hpp"
 #include "store/state/state.hpp"
-#include "test/sim/disk.hpp"
 #include "test/store/scratch.hpp"
 
 #include <optional>

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "viz/eventlog/event_log.hpp"
 #include "viz/ingest/ingest.hpp"
-#include "viz/record/record.hpp"
 
 #include <boost/json/value.hpp>
 

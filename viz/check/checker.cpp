@@ -1,6 +1,6 @@
 #include "viz/check/checker.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 
 #include <algorithm>
 #include <string_view>

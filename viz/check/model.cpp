@@ -11,8 +11,8 @@ constexpr std::uint64_t fold_every = 64;
 constexpr std::size_t peers_max = 256;
 
 // An older copy of the directory does not know the last start: it has forgotten what that promised,
-// as the other members find out (core/raft/starts.cpp). Or the start before this one was such a
-// copy, and nothing of it was heard.
+// as the other members find out (core/raft/incarnations.cpp). Or the start before this one was such
+// a copy, and nothing of it was heard.
 bool does_not_know_its_last_start(const NodeModel& node, const Seen& seen) {
   const auto* start = std::get_if<Start>(&seen.body);
   return node.seq != 0 && start != nullptr && start->previous != 0 &&

@@ -1,6 +1,6 @@
 #include "viz/compare/comparison.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 
 #include <algorithm>
 #include <array>

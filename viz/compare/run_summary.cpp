@@ -1,8 +1,8 @@
 #include "viz/compare/run_summary.hpp"
 
 #include "core/overloaded.hpp"
+#include "viz/check/check_files.hpp"
 #include "viz/check/event.hpp"
-#include "viz/check/recorded.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>

@@ -46,7 +46,7 @@ struct Outline {
   check::Verdict verdict = check::Verdict::unknown;
 };
 
-// Of recorded event lines, as viz/check/recorded.hpp reads them.
+// Of recorded event lines, as viz/check/check_files.hpp reads them.
 Outline outline_of(std::string_view text);
 
 }  // namespace graftd::viz

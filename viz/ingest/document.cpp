@@ -1,9 +1,9 @@
 #include "viz/ingest/document.hpp"
 
 #include "core/entry.hpp"
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
+#include "viz/ingest/json_splitter.hpp"
 #include "viz/ingest/native.hpp"
-#include "viz/ingest/split.hpp"
 #include "viz/json_value.hpp"
 #include "viz/timestamp.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "viz/check/event.hpp"
-#include "viz/story/sign.hpp"
+#include "viz/timeline/observation.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -100,7 +100,7 @@ struct StoredEvent {
   // What the safety checker reads of it; it takes it when the event arrives.
   std::optional<check::Seen> seen;
   // What it says for the story, which takes it in the record's order. Of a log line nothing: what
-  // is new in it depends on what was known before (viz/record/signs.hpp).
+  // is new in it depends on what was known before (viz/eventlog/log_observations.hpp).
   std::optional<story::Sign> sign;
 };
 

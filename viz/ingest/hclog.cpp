@@ -1,7 +1,7 @@
 #include "viz/ingest/hclog.hpp"
 
-#include "core/characters.hpp"
-#include "core/json_text.hpp"
+#include "core/ascii.hpp"
+#include "core/json_writer.hpp"
 #include "viz/json_value.hpp"
 #include "viz/timestamp.hpp"
 

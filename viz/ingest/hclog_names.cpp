@@ -1,6 +1,6 @@
 #include "viz/ingest/hclog_names.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/array.hpp>

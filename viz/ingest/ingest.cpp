@@ -1,6 +1,6 @@
 #include "viz/ingest/ingest.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "viz/gzip.hpp"
 #include "viz/ingest/log_event.hpp"
 #include "viz/ingest/native.hpp"

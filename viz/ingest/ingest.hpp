@@ -4,7 +4,7 @@
 #include "viz/ingest/duplicates.hpp"
 #include "viz/ingest/event.hpp"
 #include "viz/ingest/hclog.hpp"
-#include "viz/ingest/split.hpp"
+#include "viz/ingest/json_splitter.hpp"
 
 #include <boost/json/object.hpp>
 

@@ -1,11 +1,11 @@
 #include "viz/ingest/native.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "viz/check/event.hpp"
-#include "viz/ingest/fault_words.hpp"
-#include "viz/ingest/sentence.hpp"
+#include "viz/ingest/event_description.hpp"
+#include "viz/ingest/fault_description.hpp"
 #include "viz/json_value.hpp"
-#include "viz/story/teller.hpp"
+#include "viz/timeline/timeline_builder.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/monotonic_resource.hpp>

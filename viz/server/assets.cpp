@@ -1,7 +1,7 @@
 #include "viz/server/assets.hpp"
 
 #include "core/entry.hpp"
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "viz/gzip.hpp"
 
 #include <algorithm>

@@ -21,7 +21,7 @@ class Assets {
   std::string directory_;
 };
 
-// A file of the page, compiled in. cmake/pack_page.cmake makes the list out of viz/page.
+// A file of the page, compiled in. cmake/embed_ui.cmake makes the list out of viz/ui.
 struct PageAsset {
   std::string_view path;  // "/app.js"
   std::string_view content_type;

@@ -1,10 +1,10 @@
 #include "viz/server/explain.hpp"
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "viz/check/checker.hpp"
-#include "viz/foreign/logs.hpp"
-#include "viz/foreign/summary.hpp"
-#include "viz/record/record.hpp"
+#include "viz/eventlog/event_log.hpp"
+#include "viz/explain/logs.hpp"
+#include "viz/explain/summary.hpp"
 #include "viz/server/state.hpp"
 
 #include <boost/asio/post.hpp>

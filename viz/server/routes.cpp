@@ -1,6 +1,6 @@
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "net/metrics/text.hpp"
-#include "viz/record/journal.hpp"
+#include "viz/eventlog/journal.hpp"
 #include "viz/server/state.hpp"
 
 #include <boost/asio/post.hpp>

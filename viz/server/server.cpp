@@ -1,9 +1,9 @@
 #include "viz/server/server.hpp"
 
-#include "core/json_text.hpp"
-#include "net/http/open_files.hpp"
-#include "viz/record/files.hpp"
-#include "viz/record/verdict.hpp"
+#include "core/json_writer.hpp"
+#include "net/http/fd_limit.hpp"
+#include "viz/eventlog/files.hpp"
+#include "viz/eventlog/health_json.hpp"
 #include "viz/server/state.hpp"
 
 #include <boost/asio/post.hpp>

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "viz/check/recorded.hpp"
+#include "viz/check/check_files.hpp"
+#include "viz/eventlog/files.hpp"
+#include "viz/eventlog/journal.hpp"
 #include "viz/log_notice.hpp"
-#include "viz/record/files.hpp"
-#include "viz/record/journal.hpp"
-#include "viz/server/classroom.hpp"
 #include "viz/server/ingest_worker.hpp"
-#include "viz/server/page_commands.hpp"
+#include "viz/server/lesson_cluster.hpp"
+#include "viz/server/ui_commands.hpp"
 #include "viz/sources/beats_server.hpp"
 #include "viz/sources/docker_collector.hpp"
 #include "viz/sources/tail_collector.hpp"
@@ -33,7 +33,7 @@ struct VizorOptions {
   std::shared_ptr<Certificates> certificates;  // null: no TLS
   // Serve the page from here instead of the files that were compiled in.
   std::string assets_directory;
-  // Names with a dot under which browsers may reach this vizor (net/http/guard.hpp).
+  // Names with a dot under which browsers may reach this vizor (net/http/origin_check.hpp).
   std::vector<std::string> hosts;
   // Who may do what (viz/server/tokens.hpp); empty: everybody everything.
   std::string token_file;

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "viz/record/record.hpp"
-#include "viz/server/story_news.hpp"
+#include "viz/eventlog/event_log.hpp"
+#include "viz/server/timeline_delta.hpp"
 
 #include <cstddef>
 #include <cstdint>

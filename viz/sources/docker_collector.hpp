@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "viz/sources/docker_answers.hpp"
+#include "viz/sources/docker_responses.hpp"
 #include "viz/sources/source.hpp"
 
 #include <chrono>

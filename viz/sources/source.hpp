@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/json_text.hpp"
+#include "core/json_writer.hpp"
 #include "viz/log_notice.hpp"
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "cmd/bench/run.hpp"
 
-#include "cmd/bench/removal.hpp"
-#include "net/http/node_mark.hpp"
+#include "cmd/bench/cleanup.hpp"
+#include "net/http/served_by_header.hpp"
 #include "test/net/http/fixture.hpp"
 
 #include <boost/json.hpp>

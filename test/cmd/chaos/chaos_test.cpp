@@ -1,6 +1,6 @@
 #include "cmd/chaos/chaos.hpp"
 
-#include "cmd/chaos/record.hpp"
+#include "cmd/chaos/fault_record.hpp"
 #include "cmd/subcommands.hpp"
 #include "test/cmd/chaos/fake_host.hpp"
 

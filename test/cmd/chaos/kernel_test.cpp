@@ -1,6 +1,6 @@
 #include "cmd/chaos/chaos.hpp"
-#include "cmd/chaos/programs.hpp"
-#include "cmd/chaos/system.hpp"
+#include "cmd/chaos/subprocess.hpp"
+#include "cmd/chaos/system_host.hpp"
 #include "test/cmd/chaos/fake_host.hpp"
 #include "test/support.hpp"
 

@@ -1,6 +1,6 @@
 #include "cmd/node/metrics.hpp"
 
-#include "net/api/kv.hpp"
+#include "net/api/routes.hpp"
 #include "net/metrics/process.hpp"
 #include "test/support.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/vizor.hpp"
-#include "net/secret.hpp"
+#include "net/password_hash.hpp"
 #include "viz/server/tokens.hpp"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
 #include "test/net/api/fixture.hpp"
 
-#include "net/api/answer.hpp"
+#include "net/api/responses.hpp"
 
 #include <boost/json/parse.hpp>
 #include <doctest/doctest.h>

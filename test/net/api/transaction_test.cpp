@@ -1,6 +1,6 @@
 #include "net/api/transaction.hpp"
 
-#include "net/api/answer.hpp"
+#include "net/api/responses.hpp"
 #include "test/net/api/fixture.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "net/etcd/gateway.hpp"
-#include "test/net/access/node.hpp"
+#include "test/net/auth/node.hpp"
 
 #include <functional>
 #include <memory>

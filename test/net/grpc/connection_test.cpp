@@ -1,6 +1,6 @@
 #include "net/grpc/connection.hpp"
 
-#include "net/grpc/stream.hpp"
+#include "net/grpc/message_framing.hpp"
 #include "test/net/grpc/client.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 #include "net/http/message.hpp"
 
-#include "net/http/head.hpp"
-#include "net/http/rules.hpp"
+#include "net/http/header_parser.hpp"
+#include "net/http/syntax.hpp"
 
 #include <doctest/doctest.h>
 

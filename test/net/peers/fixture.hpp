@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/random.hpp"
-#include "net/peers/greeting.hpp"
+#include "net/peers/handshake.hpp"
 #include "net/peers/network.hpp"
 
 #include <boost/asio/io_context.hpp>

@@ -1,10 +1,10 @@
 #include "test/sim/store/real_storage.hpp"
 
+#include "cmd/sim/random.hpp"
+#include "cmd/sim/violation.hpp"
 #include "store/data_directory.hpp"
 #include "store/failed_write.hpp"
 #include "store/state/state.hpp"
-#include "test/sim/broken.hpp"
-#include "test/sim/chance.hpp"
 #include "test/sim/store/memory_disk.hpp"
 #include "test/sim/store/memory_vfs.hpp"
 

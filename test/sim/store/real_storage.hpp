@@ -1,6 +1,6 @@
 #pragma once
 
-#include "test/sim/disk.hpp"
+#include "cmd/sim/disk.hpp"
 
 namespace graftd::sim {
 

@@ -1,5 +1,5 @@
 #include "store/log/recovery.hpp"
-#include "store/state/runs.hpp"
+#include "store/state/sorted_runs.hpp"
 #include "test/store/scratch.hpp"
 #include "test/store/state/pair.hpp"
 

@@ -1,7 +1,7 @@
 #include "viz/check/checker.hpp"
 
 #include "test/viz/check/fixture.hpp"
-#include "viz/check/recorded.hpp"
+#include "viz/check/check_files.hpp"
 
 #include <doctest/doctest.h>
 

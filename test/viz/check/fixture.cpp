@@ -1,6 +1,6 @@
 #include "test/viz/check/fixture.hpp"
 
-#include "viz/check/recorded.hpp"
+#include "viz/check/check_files.hpp"
 
 #include <algorithm>
 #include <stdexcept>

@@ -6,7 +6,7 @@
 #include "viz/ingest/document.hpp"
 #include "viz/ingest/duplicates.hpp"
 #include "viz/ingest/ingest.hpp"
-#include "viz/ingest/split.hpp"
+#include "viz/ingest/json_splitter.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

@@ -1,4 +1,4 @@
-#include "core/event/line.hpp"
+#include "core/event/json_line.hpp"
 #include "test/viz/fixture.hpp"
 #include "viz/ingest/native.hpp"
 

@@ -1,8 +1,8 @@
 #include "viz/ingest/hclog.hpp"
 
 #include "test/viz/fixture.hpp"
+#include "viz/eventlog/event_log.hpp"
 #include "viz/ingest/ingest.hpp"
-#include "viz/record/record.hpp"
 
 #include <doctest/doctest.h>
 

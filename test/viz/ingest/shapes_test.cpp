@@ -1,6 +1,6 @@
 #include "test/viz/fixture.hpp"
+#include "viz/eventlog/order.hpp"
 #include "viz/ingest/ingest.hpp"
-#include "viz/record/order.hpp"
 #include "viz/timestamp.hpp"
 
 #include <boost/json/serialize.hpp>

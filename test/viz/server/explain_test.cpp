@@ -2,7 +2,7 @@
 
 #include "test/viz/fixture.hpp"
 #include "test/viz/server/fixture.hpp"
-#include "viz/foreign/summary.hpp"
+#include "viz/explain/summary.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,67 @@
+#pragma once
+
+#include "cmd/node/options.hpp"
+#include "core/configuration.hpp"
+#include "store/state/state.hpp"
+
+#include <chrono>
+#include <functional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+namespace graftd {
+
+// A node that cannot start, or cannot go on, with the exit code that tells why: 1 refused or
+// broken, 3 nobody could be reached.
+struct CannotRun : std::runtime_error {
+  CannotRun(int code, const std::string& sentence)
+      : std::runtime_error(sentence), exit_code(code) {}
+
+  int exit_code;
+};
+
+struct OpenedStore {
+  Stores stores;
+  Recovered recovered;
+  // Whom a server that has no log yet will hear from; empty otherwise.
+  Configuration contacts;
+  // Through whom to tell the cluster of this server; empty: over the links to its members.
+  std::vector<HostPort> join;
+  // It was never part of the cluster: to go on, it has to be taken in.
+  bool must_join = false;
+  bool founder = false;  // of the cluster, now or earlier
+  bool founded = false;  // and has been its only member since
+  bool took_writes = false;
+  // While its cluster gathers (cmd/node/bootstrap.hpp): tells the directory that it does no more.
+  // Blocks, and may be called from any thread.
+  std::function<void()> end_gathering{};
+};
+
+// What a start is called, at the earliest. A server may have been a member before, and the
+// directory that counted its starts is gone, or was put back to an older copy. Each start is later
+// than those, so that no name of an event or a message comes back. And two copies that start
+// together, as machines do after a common failure, have to differ, or nobody could tell them apart:
+// microseconds since 1970, which JavaScript still counts. A clock that is centuries off leaves room
+// for later starts.
+Incarnation start_at(std::chrono::system_clock::time_point now);
+Incarnation start_now();
+
+// In a directory while `graftd restore` fills it: what there is of the backup is no store yet.
+constexpr const char* restoring_mark = "restoring";
+
+// Throws what open_store() would refuse the directory for before it asks anybody, and changes
+// nothing in it.
+void check_store(const NodeOptions& options, DataDirectory& directory);
+
+// Opens what the directory holds, or founds a cluster in it, or prepares it to join one. Asks the
+// cluster which one it is, so it may block for the join timeout.
+OpenedStore open_store(const NodeOptions& options, DataDirectory& directory);
+
+// Parses the value of -bump-revision. Throws BadUsage.
+std::uint64_t parse_revision_bump(const std::string& text);
+// Returns the jump for a restore or a forced cluster at the current time. `by` is 0 or the flag's
+// value.
+BumpRevision revision_bump_now(std::uint64_t by);
+
+}  // namespace graftd

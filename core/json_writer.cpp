@@ -1,0 +1,190 @@
+#include "core/json_writer.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+
+namespace graftd {
+
+namespace {
+
+constexpr const char* lower_digits = "0123456789abcdef";
+constexpr const char* upper_digits = "0123456789ABCDEF";
+
+template <class Number>
+void append_digits(std::string& out, Number value) {
+  std::array<char, 32> digits;
+  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value).ptr;
+  out.append(digits.data(), end);
+}
+
+// One character of UTF-8, or a byte that begins none.
+struct Character {
+  std::uint32_t code = 0xfffd;
+  std::size_t size = 1;
+  bool valid = false;
+};
+
+// RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF. `text` is not empty.
+Character first_character(std::string_view text) {
+  const auto byte = [&](std::size_t at) {
+    return static_cast<std::uint32_t>(static_cast<unsigned char>(text[at]));
+  };
+  const std::uint32_t lead = byte(0);
+  if (lead < 0x80) {
+    return {lead, 1, true};
+  }
+  const std::size_t size = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
+  if (lead < 0xc2 || lead > 0xf4 || text.size() < size) {
+    return {};
+  }
+  std::uint32_t code = lead & (0xffU >> (size + 1));
+  for (std::size_t i = 1; i < size; ++i) {
+    if ((byte(i) & 0xc0U) != 0x80) {
+      return {};
+    }
+    code = (code << 6) | (byte(i) & 0x3fU);
+  }
+  constexpr std::array<std::uint32_t, 5> lowest = {0, 0, 0x80, 0x800, 0x10000};
+  const bool surrogate = code >= 0xd800 && code <= 0xdfff;
+  if (code < lowest[size] || code > 0x10ffff || surrogate) {
+    return {};
+  }
+  return {code, size, true};
+}
+
+// Appends what `is_plain` at once, as it is; `append(character, bytes)` does it for all else.
+template <class IsPlain, class Append>
+void append_runs(std::string& out, std::string_view text, IsPlain is_plain, Append append) {
+  std::size_t at = 0;
+  while (at < text.size()) {
+    std::size_t end = at;
+    while (end < text.size() && is_plain(text[end])) {
+      ++end;
+    }
+    out.append(text, at, end - at);
+    if (end == text.size()) {
+      return;
+    }
+    const Character character = first_character(text.substr(end));
+    append(character, text.substr(end, character.size));
+    at = end + character.size;
+  }
+}
+
+// No function: it is asked for each byte, and only a type of its own is sure to be inlined.
+constexpr auto needs_no_escape = [](char c) {
+  return c >= ' ' && c <= '~' && c != '"' && c != '\\';
+};
+
+void append_unit(std::string& out, std::uint32_t unit, const char* digits) {
+  out += "\\u";
+  for (int shift = 12; shift >= 0; shift -= 4) {
+    out += digits[(unit >> shift) & 0xfU];
+  }
+}
+
+void append_escaped(std::string& out, std::uint32_t code, const char* digits) {
+  if (code == '"' || code == '\\') {
+    out += '\\';
+    out += static_cast<char>(code);
+  } else if (code == '\n') {
+    out += "\\n";
+  } else if (code == '\t') {
+    out += "\\t";
+  } else if (code < 0x10000) {
+    append_unit(out, code, digits);
+  } else {
+    append_unit(out, 0xd800 + ((code - 0x10000) >> 10), digits);
+    append_unit(out, 0xdc00 + ((code - 0x10000) & 0x3ffU), digits);
+  }
+}
+
+void append_label(std::string& out, std::string_view name) {
+  out += ",\"";
+  out += name;
+  out += "\":";
+}
+
+void append_utf8(std::string& out, const Character& character, std::string_view bytes) {
+  out += character.valid ? bytes : "\xef\xbf\xbd";
+}
+
+}  // namespace
+
+void append_number(std::string& out, std::int64_t value) { append_digits(out, value); }
+
+void append_number(std::string& out, std::uint64_t value) { append_digits(out, value); }
+
+void append_number(std::string& out, double value) {
+  append_digits(out, std::isfinite(value) ? value : 0.0);
+}
+
+void append_hex(std::string& out, std::uint64_t value) {
+  for (int shift = 60; shift >= 0; shift -= 4) {
+    out += lower_digits[(value >> shift) & 0xfU];
+  }
+}
+
+bool append_json_string(std::string& out, std::string_view text) {
+  bool faithful = true;
+  out += '"';
+  append_runs(out, text, needs_no_escape, [&](const Character& character, std::string_view bytes) {
+    if (character.code == '\r') {
+      out += "\\r";
+    } else if (character.code < 0x80) {
+      append_escaped(out, character.code, upper_digits);
+    } else {
+      append_utf8(out, character, bytes);
+      faithful = faithful && character.valid;
+    }
+  });
+  out += '"';
+  return faithful;
+}
+
+void append_ascii(std::string& out, std::string_view text) {
+  out += '"';
+  append_runs(out, text, needs_no_escape, [&](const Character& character, std::string_view) {
+    append_escaped(out, character.code, lower_digits);
+  });
+  out += '"';
+}
+
+void append_field(std::string& out, std::string_view name, std::string_view text) {
+  append_label(out, name);
+  append_ascii(out, text);
+}
+
+void append_field(std::string& out, std::string_view name, std::uint64_t number) {
+  append_label(out, name);
+  append_number(out, number);
+}
+
+std::string_view prefix_of(std::string_view text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) {
+    return text;
+  }
+  const auto continues = [&](std::size_t at) {
+    return (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80;
+  };
+  std::size_t end = bytes_max;
+  // A run of stray continuation bytes is no character: then the cut stays where it is.
+  for (int back = 0; back < 4 && end > 0 && continues(end); ++back) {
+    --end;
+  }
+  return text.substr(0, end > 0 && continues(end) ? bytes_max : end);
+}
+
+std::string valid_utf8(std::string_view text) {
+  const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
+  std::string out;
+  out.reserve(text.size());
+  append_runs(out, text, is_ascii, [&](const Character& character, std::string_view bytes) {
+    append_utf8(out, character, bytes);
+  });
+  return out;
+}
+
+}  // namespace graftd

@@ -1,0 +1,73 @@
+#include "net/grpc/headers.hpp"
+
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <utility>
+
+namespace graftd {
+
+std::optional<Duration> parse_grpc_timeout(std::string_view text) {
+  constexpr std::size_t digits_max = 8;
+  if (text.size() < 2 || text.size() > digits_max + 1) {
+    return std::nullopt;
+  }
+  std::int64_t number = 0;
+  const char* end = text.data() + text.size() - 1;
+  const auto [read_to, ec] = std::from_chars(text.data(), end, number);
+  if (ec != std::errc() || read_to != end || number < 0) {
+    return std::nullopt;
+  }
+  switch (text.back()) {
+    case 'H':
+      return std::chrono::hours(number);
+    case 'M':
+      return std::chrono::minutes(number);
+    case 'S':
+      return std::chrono::seconds(number);
+    case 'm':
+      return std::chrono::milliseconds(number);
+    case 'u':
+      return std::chrono::microseconds(number);
+    case 'n':
+      return std::chrono::microseconds(number / 1000);
+    default:
+      return std::nullopt;
+  }
+}
+
+std::string encode_grpc_message(std::string_view text) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (c >= ' ' && c <= '~' && c != '%') {
+      encoded += c;
+    } else {
+      encoded += {'%', digits[byte >> 4U], digits[byte & 15U]};
+    }
+  }
+  return encoded;
+}
+
+void GrpcHeadReader::take(std::string_view name, std::string_view value) {
+  if (name == ":method") {
+    is_post_ = value == "POST";
+  } else if (name == ":path") {
+    head_.method = value;
+  } else if (name == "content-type") {
+    is_grpc_ = value.starts_with("application/grpc");
+  } else if (name == "grpc-timeout") {
+    head_.timeout = parse_grpc_timeout(value);
+  } else if (name == "hasleader") {
+    head_.requires_leader = value == "true";
+  } else if (name == "token" || name == "authorization") {
+    head_.authorization = value;
+  }
+}
+
+std::optional<GrpcHead> GrpcHeadReader::head() && {
+  return is_post_ && is_grpc_ ? std::optional(std::move(head_)) : std::nullopt;
+}
+
+}  // namespace graftd

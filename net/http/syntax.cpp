@@ -1,0 +1,123 @@
+#include "net/http/syntax.hpp"
+
+#include "core/ascii.hpp"
+#include "net/http/message.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cstddef>
+#include <cstdint>
+#include <system_error>
+
+namespace graftd {
+
+namespace {
+
+bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+
+bool is_hex_digit(char c) {
+  return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+}
+
+// Underscores are no part of a host name, but of many container names.
+bool is_name_character(char c) {
+  return is_letter(c) || is_digit(c) || c == '.' || c == '-' || c == '_';
+}
+
+bool is_address6_character(char c) { return is_hex_digit(c) || c == ':' || c == '.'; }
+
+bool is_port(std::string_view text) {
+  unsigned port = 0;
+  const auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), port);
+  return ec == std::errc() && end == text.data() + text.size() && text.size() <= 5 && port <= 65535;
+}
+
+}  // namespace
+
+bool is_token_character(char c) {
+  return is_letter(c) || is_digit(c) ||
+         std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
+}
+
+bool is_printable_ascii(std::string_view text) {
+  return std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
+}
+
+bool has_forbidden_byte(std::string_view header) {
+  for (std::size_t at = 0; at < header.size(); ++at) {
+    const auto byte = static_cast<std::uint8_t>(header[at]);
+    if (byte >= 0x20 && byte != 0x7f) {
+      continue;
+    }
+    const bool carriage_return = byte == '\r' && at + 1 < header.size() && header[at + 1] == '\n';
+    if (!carriage_return && byte != '\n' && byte != '\t') {
+      return true;
+    }
+  }
+  return false;
+}
+
+bool has_folded_line(std::string_view header) {
+  return header.find("\n ") != std::string_view::npos ||
+         header.find("\n\t") != std::string_view::npos;
+}
+
+bool names_http_version(std::string_view header) {
+  const std::string_view line = header.substr(0, header.find('\r'));
+  if (line.size() < 9 || std::count(line.begin(), line.end(), ' ') != 2) {
+    return false;
+  }
+  const std::string_view version = line.substr(line.size() - 9);
+  return version.starts_with(" HTTP/") && is_digit(version[6]) && version[7] == '.' &&
+         is_digit(version[8]);
+}
+
+bool percent_encoding_is_valid(std::string_view text) {
+  for (std::size_t at = text.find('%'); at != std::string_view::npos; at = text.find('%', at + 1)) {
+    if (at + 2 >= text.size() || !is_hex_digit(text[at + 1]) || !is_hex_digit(text[at + 2])) {
+      return false;
+    }
+  }
+  return true;
+}
+
+std::string_view without_port(std::string_view host) {
+  if (host.starts_with('[')) {
+    return host.substr(0, std::min(host.find(']'), host.size() - 1) + 1);
+  }
+  return host.substr(0, host.find(':'));
+}
+
+bool is_host(std::string_view text) {
+  if (text.empty()) {
+    return false;
+  }
+  const std::string_view name = without_port(text);
+  const std::string_view port = text.substr(name.size());
+  if (!port.empty() && (!port.starts_with(':') || !is_port(port.substr(1)))) {
+    return false;
+  }
+  if (name.starts_with('[')) {
+    const std::string_view address = name.substr(1, name.size() - 2);
+    return name.ends_with(']') && !address.empty() &&
+           std::all_of(address.begin(), address.end(), is_address6_character);
+  }
+  return !name.empty() && std::all_of(name.begin(), name.end(), is_name_character);
+}
+
+std::optional<SplitTarget> split_absolute_target(std::string_view target) {
+  constexpr std::string_view scheme = "http://";
+  if (target.size() <= scheme.size() ||
+      !equal_ignoring_case(target.substr(0, scheme.size()), scheme)) {
+    return std::nullopt;
+  }
+  target.remove_prefix(scheme.size());
+  const std::size_t end = std::min(target.find_first_of("/?"), target.size());
+  SplitTarget split{std::string(target.substr(0, end)), std::string(target.substr(end))};
+  if (!split.rest.starts_with('/')) {
+    split.rest.insert(0, "/");
+  }
+  return split;
+}
+
+}  // namespace graftd

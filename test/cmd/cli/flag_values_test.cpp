@@ -1,0 +1,146 @@
+#include "cmd/cli/flag_values.hpp"
+
+#include "cmd/subcommands.hpp"
+
+#include <doctest/doctest.h>
+
+#include <vector>
+
+namespace graftd {
+namespace {
+
+std::string refusal(const std::string& text) {
+  try {
+    parse_duration("-x", text);
+  } catch (const BadUsage& error) {
+    return error.what();
+  }
+  return "";
+}
+
+TEST_CASE("durations are numbers with units, and can be put together") {
+  struct Row {
+    const char* text;
+    std::int64_t us;
+    const char* shortest;
+  };
+
+  const std::vector<Row> rows = {
+      {"0", 0, "0s"},
+      {"0s", 0, "0s"},
+      {"500us", 500, "500us"},
+      {"500µs", 500, "500us"},
+      {"150ms", 150'000, "150ms"},
+      {"1s", 1'000'000, "1s"},
+      {"2m", 120'000'000, "2m"},
+      {"1m30s", 90'000'000, "1m30s"},
+      {"1h2m3s4ms5us", 3'723'004'005, "1h2m3s4ms5us"},
+      {"1.5s", 1'500'000, "1s500ms"},
+      {".5s", 500'000, "500ms"},
+      {"0.000001s", 1, "1us"},
+      {"1.50ms", 1'500, "1ms500us"},
+      {"90s", 90'000'000, "1m30s"},
+      {"2000ns", 2, "2us"},
+      {"9223372036854775us", 9'223'372'036'854'775, "2562047h47m16s854ms775us"},
+  };
+  for (const Row& row : rows) {
+    CAPTURE(row.text);
+    const Duration duration = parse_duration("-x", row.text);
+    CHECK(duration.count() == row.us);
+    CHECK(to_string(duration) == row.shortest);
+    CHECK(parse_duration("-x", to_string(duration)) == duration);
+  }
+}
+
+TEST_CASE("a bare number is refused, and nobody guesses what it meant") {
+  CHECK(refusal("150") ==
+        "-x: \"150\" has no unit; write 150ms for milliseconds, or 150s for seconds");
+  CHECK(refusal("2") == "-x: \"2\" has no unit; write 2s for seconds");
+  CHECK(refusal("1.5") == "-x: \"1.5\" has no unit; write 1.5s for seconds");
+}
+
+TEST_CASE("anything else is refused") {
+  const std::vector<std::pair<const char*, const char*>> rows = {
+      {"", "is empty"},
+      {"1s5", "has no unit"},
+      {"1x", "has an unknown unit"},
+      {"s", "is not a duration"},
+      {".s", "is not a duration"},
+      {"-1s", "is negative"},
+      {"1s-1s", "is negative"},
+      {" 1s", "is not a duration"},
+      {"1 s", "has an unknown unit"},
+      {"1s ", "is not a duration"},
+      {"1.5us", "finer than a microsecond"},
+      {"1500ns", "finer than a microsecond"},
+      {"0.0000001s", "finer than a microsecond"},
+      {"9223372036854776us", "is too long"},
+      {"9223372036854775808us", "is too long"},
+      {"9223372036.854775808s", "is too long"},
+      {"99999999999999999999h", "is too long"},
+      {"2562047789h", "is too long"},
+      {"2562047788h60m", "is too long"},
+  };
+  for (const auto& row : rows) {
+    const std::string text = row.first;
+    const std::string why = row.second;
+    CAPTURE(text);
+    CHECK(refusal(text).find(why) != std::string::npos);
+  }
+}
+
+std::string refused_address(const std::string& text) {
+  try {
+    parse_endpoints("-x", text, 11000);
+  } catch (const BadUsage& error) {
+    return error.what();
+  }
+  return "";
+}
+
+TEST_CASE("an address may be a port, or come from a browser") {
+  CHECK(parse_host_port("-x", "11001", 11000) == HostPort{"127.0.0.1", 11001});
+  CHECK(parse_host_port("-x", ":11001", 11000, "::") == HostPort{"::", 11001});
+  CHECK(parse_host_port("-x", "http://a:1/", 11000) == HostPort{"a", 1});
+  CHECK(parse_host_port("-x", "http://a", 11000) == HostPort{"a", 11000});
+  CHECK(refused_address("99999") == "-x: \"99999\" is not a port from 1 to 65535");
+  CHECK(refused_address(":0") == "-x: \":0\" is not a port from 1 to 65535");
+  CHECK(refused_address("ftp://a").find("URL") != std::string::npos);
+  CHECK(refused_address(":").find("has no host") != std::string::npos);
+}
+
+TEST_CASE("a list of addresses is read as people write it") {
+  const std::vector<HostPort> two = {{"a", 1}, {"b", 11000}};
+  for (const char* text : {"a:1,b",
+                           "a:1, b",
+                           " a:1 ,b ",
+                           "a:1;b",
+                           "a:1 b",
+                           "a:1\n  b\n",
+                           "a:1,b,",
+                           "http://a:1,http://b/"}) {
+    CAPTURE(text);
+    CHECK(parse_endpoints("-x", text, 11000) == two);
+  }
+  // Somebody may be missing there: "$A,$B".
+  for (const char* text : {"", " ", ",", ",a", "a,,b", "a,;b"}) {
+    CAPTURE(text);
+    CHECK(refused_address(text).find("has an empty address") != std::string::npos);
+  }
+}
+
+TEST_CASE("an address is refused with the name of its flag") {
+  CHECK(parse_host_port("-haddr", "node0", 11000) == HostPort{"node0", 11000});
+  std::string sentence;
+  try {
+    parse_host_port("-haddr", "node0", 0);
+  } catch (const BadUsage& error) {
+    sentence = error.what();
+  }
+  CHECK(sentence ==
+        "-haddr: \"node0\" has no port; addresses look like node0:11000, 10.0.0.1:11000 or "
+        "[::1]:11000");
+}
+
+}  // namespace
+}  // namespace graftd

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""Three of Patroni keep one primary through the death of graftd's leader and of their own.
+
+Usage: test/compat/patroni_cluster.py
+Needs Debian's patroni, python3-etcd and postgresql; without them it says so loudly and ends with 77.
+Takes graftd from GRAFTD or build/release.
+"""
+
+import contextlib
+import glob
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+from harness import Cluster, Ports, wait_until  # noqa: E402
+
+TOOLS = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=""))
+USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
+TTL_S = 20
+
+
+class Patroni:
+    """With its PostgreSQL; a context manager."""
+
+    def __init__(self, name, cluster):
+        self.name = name
+        self.port = Ports.take()
+        self.folder = tempfile.mkdtemp(prefix="graftd-patroni-")
+        if USER:
+            shutil.chown(self.folder, USER)
+        with open(os.path.join(self.folder, "patroni.yml"), "w", encoding="utf-8") as file:
+            json.dump(self.settings(cluster), file)
+        with open(os.path.join(self.folder, "log"), "wb") as log:
+            self.process = subprocess.Popen(["patroni", "patroni.yml"], cwd=self.folder, user=USER,
+                                            stdout=log, stderr=log)
+
+    def settings(self, cluster):
+        rest, sql = f"127.0.0.1:{Ports.take()}", f"127.0.0.1:{self.port}"
+        return {"scope": "shop", "name": self.name, "etcd3": {"hosts": cluster.endpoints()},
+                "restapi": {"listen": rest, "connect_address": rest}, "watchdog": {"mode": "off"},
+                "bootstrap": {"dcs": {"ttl": TTL_S, "loop_wait": 2, "retry_timeout": 6}},
+                "postgresql": {
+                    "listen": sql, "connect_address": sql, "bin_dir": TOOLS,
+                    "data_dir": os.path.join(self.folder, "data"),
+                    "pgpass": os.path.join(self.folder, "pgpass"),
+                    "parameters": {"unix_socket_directories": self.folder},
+                    "authentication": {"superuser": {"username": "postgres"},
+                                       "replication": {"username": "replicator"}}}}
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, *_):
+        self.kill()
+        if kind is not None:
+            with open(os.path.join(self.folder, "log"), encoding="utf-8") as log:
+                print(f"--- {self.name} ---\n{log.read()[-3000:]}")
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def kill(self):
+        """Both, and without a word to graftd: the lease has to run out."""
+        self.process.kill()
+        self.process.wait()
+        with contextlib.suppress(OSError), open(
+                os.path.join(self.folder, "data", "postmaster.pid"), encoding="utf-8") as file:
+            os.kill(int(file.readline()), signal.SIGQUIT)
+
+    def sql(self, text):
+        return subprocess.run([os.path.join(TOOLS, "psql"), "-XAt", "-h", "127.0.0.1", "-p",
+                               str(self.port), "-U", "postgres", "-c", text], text=True,
+                              capture_output=True, timeout=20, check=False).stdout.strip()
+
+
+def primary_of(members):
+    found = [one for one in members if one.sql("select pg_is_in_recovery()") == "f"]
+    assert len(found) <= 1, "two primaries"
+    return found[0] if found else None
+
+
+def await_rows(members, count):
+    wait_until(f"{count} rows on each", lambda: all(
+        one.sql("select count(*) from orders") == str(count) for one in members), 90, 0.5)
+
+
+def main():
+    if not shutil.which("patroni") or not TOOLS:
+        print("patroni: SKIPPED, NOTHING WAS TESTED: apt install patroni python3-etcd postgresql")
+        return 77
+    subprocess.run(["patroni", "--version"], check=True)
+    with Cluster(3) as cluster, contextlib.ExitStack() as stack:
+        cluster.start()
+        members = [stack.enter_context(Patroni(f"pg{number}", cluster)) for number in range(3)]
+        first = wait_until("a primary", lambda: primary_of(members), 60, 0.5)
+        first.sql("create table orders as select 1")
+        await_rows(members, 1)
+        cluster.wait_leader().kill()
+        end = time.monotonic() + TTL_S + 5
+        while time.monotonic() < end:
+            assert primary_of(members) is first
+            time.sleep(0.5)
+        print(f"{first.name} stayed primary for longer than its lease after graftd's leader died")
+        first.kill()
+        members.remove(first)
+        begin = time.monotonic()
+        second = wait_until("another primary", lambda: primary_of(members), 3 * TTL_S, 0.5)
+        print(f"{second.name} took over {time.monotonic() - begin:.1f} s after {first.name} died")
+        second.sql("insert into orders values (2)")
+        await_rows(members, 2)
+        assert primary_of(members) is second
+        assert cluster.client("get", "/service/shop/leader").stdout.decode().strip() == second.name
+    print("patroni: passed")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

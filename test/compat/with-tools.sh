@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Runs a test of this folder after installing into build/tools what Debian does not package:
+# kube-apiserver from conda-forge, if micromamba is available, and the npm package etcd3. If an
+# installation is impossible, the test reports that it was skipped.
+# Usage: test/compat/with-tools.sh TEST [ARGUMENT...]
+set -eu
+tools=$(cd "$(dirname "$0")/../.." && pwd)/build/tools
+mkdir -p "$tools"
+export PATH=$PATH:$tools/kubernetes/bin NODE_PATH=$tools/node_modules
+
+case $1 in
+  *kubernetes.py)
+    if ! command -v kube-apiserver >/dev/null && command -v micromamba >/dev/null; then
+      echo 'Installing kube-apiserver'
+      micromamba create -q -y -p "$tools/kubernetes" -c conda-forge 'kubernetes-server=1.34' || true
+    fi
+    ;;
+  *libraries.py)
+    if [ ! -d "$NODE_PATH/etcd3" ] && command -v npm >/dev/null; then
+      echo 'Installing the npm package etcd3'
+      npm install --prefix "$tools" --no-audit --no-fund --loglevel=error etcd3@1.1.2 || true
+    fi
+    ;;
+esac
+exec "$@"

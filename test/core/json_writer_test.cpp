@@ -1,0 +1,66 @@
+#include "core/json_writer.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+
+using namespace graftd;
+
+namespace {
+
+std::string json_of(std::string_view text) {
+  std::string out;
+  append_json_string(out, text);
+  return out;
+}
+
+}  // namespace
+
+TEST_CASE("JSON strings are escaped and always valid UTF-8") {
+  CHECK(json_of("kj") == "\"kj\"");
+  CHECK(json_of("a\"b\\c\n\r\t") == R"("a\"b\\c\n\r\t")");
+  CHECK(json_of(std::string_view("\0\x1f\x7f", 3)) == R"("\u0000\u001F\u007F")");
+  CHECK(json_of("é€😀") == "\"é€😀\"");
+}
+
+TEST_CASE("each byte of invalid UTF-8 becomes a replacement character") {
+  struct Row {
+    std::string text;
+    int replaced;
+  };
+
+  const Row rows[] = {
+      {"\xff", 1},
+      {"\xc0\x80", 2},          // overlong
+      {"\xe0\x80\x80", 3},      // overlong
+      {"\xed\xa0\x80", 3},      // surrogate
+      {"\xf4\x90\x80\x80", 4},  // above U+10FFFF
+      {"\xf0\x80\x80\x80", 4},  // overlong
+      {"\xe2\x82", 2},          // cut short
+      {"\xf0\x9f\x98", 3},      // cut short
+      {"\x80", 1},
+  };
+  for (const Row& row : rows) {
+    std::string expected = "\"a";
+    for (int i = 0; i < row.replaced; ++i) {
+      expected += "\xef\xbf\xbd";
+    }
+    std::string out;
+    CHECK_FALSE(append_json_string(out, "a" + row.text + "b"));
+    CHECK(out == expected + "b\"");
+  }
+  std::string out;
+  CHECK(append_json_string(out, "ok"));
+}
+
+TEST_CASE("an event line is ASCII, whatever a text holds") {
+  std::string out;
+  append_ascii(out, "a\"b\\c\n\r\t\x7f é😀\xff");
+  CHECK(out == R"("a\"b\\c\n\u000d\t\u007f \u00e9\ud83d\ude00\ufffd")");
+}
+
+TEST_CASE("a text is cut between characters") {
+  CHECK(prefix_of("aé", 3) == "aé");
+  CHECK(prefix_of("aé", 2) == "a");
+  CHECK(prefix_of("\x80\x80\x80\x80\x80\x80", 5).size() == 5);
+}

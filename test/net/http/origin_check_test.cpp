@@ -1,0 +1,209 @@
+#include "net/http/origin_check.hpp"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+using namespace graftd;
+
+namespace {
+
+const GuardOptions options = {.hosts = {"own.example"}, .page_paths = "/api/"};
+
+// 200, or what the request is refused with.
+unsigned verdict_on(const std::string& method, const std::string& path, HttpHeaders headers) {
+  HttpRequest request;
+  request.method = method;
+  request.path = path;
+  request.headers = std::move(headers);
+  const std::optional<HttpResponse> refusal = refuse_foreign(request, options);
+  return refusal ? refusal->status : 200;
+}
+
+std::string message_of(HttpHeaders headers) {
+  HttpRequest request;
+  request.path = "/";
+  request.headers = std::move(headers);
+  const std::optional<HttpResponse> refusal = refuse_foreign(request, options);
+  REQUIRE(refusal);
+  return refusal->body;
+}
+
+struct GuardRow {
+  std::string who;
+  HttpHeaders headers;
+  unsigned status;
+};
+
+// For GET and for POST alike.
+const std::vector<GuardRow> rows = {
+    // Programs that are no browsers: by any name.
+    {"curl, an address", {{"host", "10.0.0.1:11000"}}, 200},
+    {"curl, a container's name", {{"host", "node0:11000"}}, 200},
+    {"curl, a name with dots", {{"host", "node0.prod.example:11000"}}, 200},
+    {"Node.js, a name with dots",
+     {{"host", "node0.prod.example"}, {"accept-language", "*"}, {"sec-fetch-mode", "cors"}},
+     200},
+
+    {"a balancer with HTTP/1.0", {}, 200},
+
+    // Pages of the server itself.
+    {"own page", {{"host", "localhost:8090"}, {"origin", "http://localhost:8090"}}, 200},
+    {"own page, upper case", {{"host", "A:80"}, {"origin", "http://a:80"}}, 200},
+    {"own page, another port outside",
+     {{"host", "localhost:18090"}, {"origin", "http://localhost:18090"}},
+     200},
+    {"own page, IPv6", {{"host", "[::1]:8090"}, {"origin", "http://[::1]:8090"}}, 200},
+    {"own page, TLS before it", {{"host", "a"}, {"origin", "https://a"}}, 200},
+    {"own page, the browser says so",
+     {{"host", "localhost:8090"},
+      {"origin", "http://localhost:8090"},
+      {"sec-fetch-site", "same-origin"}},
+     200},
+    {"own page behind a proxy that changes the Host",
+     {{"host", "vizor:8090"}, {"origin", "https://a.example"}, {"sec-fetch-site", "same-origin"}},
+     200},
+    {"typed address", {{"host", "127.0.0.1:8090"}, {"sec-fetch-site", "none"}}, 200},
+    {"own page that reads over plain HTTP", {{"host", "vizor"}, {"accept-language", "en"}}, 200},
+
+    // Names that were given with -host.
+    {"given name", {{"host", "Own.Example:1"}, {"origin", "http://own.example:1"}}, 200},
+    {"given name, only read", {{"host", "own.example"}, {"accept-language", "en"}}, 200},
+    {"given name, a proxy drops the port",
+     {{"host", "own.example"}, {"origin", "http://own.example:8080"}},
+     200},
+    {"page of a given name at another server",
+     {{"host", "localhost"}, {"origin", "http://own.example"}, {"sec-fetch-site", "cross-site"}},
+     200},
+
+    // Pages of other sites.
+    {"another site", {{"host", "a"}, {"origin", "http://evil"}}, 403},
+    {"another site with our name in its own",
+     {{"host", "a:80"}, {"origin", "http://a:80.evil"}},
+     403},
+    {"a site below a given name",
+     {{"host", "localhost"}, {"origin", "http://evil.own.example"}},
+     403},
+    {"another port", {{"host", "a:80"}, {"origin", "http://a:81"}}, 403},
+    {"another port, the browser says so",
+     {{"host", "localhost:8090"},
+      {"origin", "http://localhost:3000"},
+      {"sec-fetch-site", "same-site"}},
+     403},
+    {"a page without a site", {{"host", "a"}, {"origin", "null"}}, 403},
+    {"a page without a site, and no Host", {{"origin", "null"}}, 403},
+    {"an origin without a scheme", {{"host", "a"}, {"origin", "a"}}, 403},
+    {"an origin with a path", {{"host", "a"}, {"origin", "http://a/"}}, 403},
+    {"a picture on another site's page",
+     {{"host", "127.0.0.1:8090"},
+      {"sec-fetch-site", "cross-site"},
+      {"sec-fetch-mode", "no-cors"},
+      {"sec-fetch-dest", "image"}},
+     403},
+    {"a frame in another site's page",
+     {{"host", "127.0.0.1:8090"},
+      {"sec-fetch-site", "cross-site"},
+      {"sec-fetch-mode", "navigate"},
+      {"sec-fetch-dest", "iframe"}},
+     403},
+
+    // Sites that made their name lead here: the browser takes their pages for ours.
+    {"rebound name",
+     {{"host", "rebound.example:8090"}, {"origin", "http://rebound.example:8090"}},
+     421},
+    {"rebound name, the browser says so",
+     {{"host", "rebound.example"}, {"sec-fetch-site", "same-origin"}},
+     421},
+    {"rebound name, only read", {{"host", "rebound.example"}, {"accept-language", "en"}}, 421},
+    {"rebound name, header emptied", {{"host", "rebound.example"}, {"accept-language", ""}}, 421},
+    {"name that begins like an address",
+     {{"host", "127.0.0.1.evil.example"}, {"accept-language", "en"}},
+     421},
+    {"name that begins like localhost",
+     {{"host", "localhost.evil.example:8090"}, {"accept-language", "en"}},
+     421},
+};
+
+}  // namespace
+
+TEST_CASE("browsers are answered for the server's own pages, other programs always") {
+  for (const GuardRow& row : rows) {
+    CAPTURE(row.who);
+    CHECK(verdict_on("GET", "/key/a", row.headers) == row.status);
+    CHECK(verdict_on("POST", "/key", row.headers) == row.status);
+  }
+}
+
+TEST_CASE("only a request with a header that tells of a page needs the guard") {
+  for (const GuardRow& row : rows) {
+    CAPTURE(row.who);
+    const bool tells = std::any_of(row.headers.begin(), row.headers.end(), [](const auto& header) {
+      return tells_of_page(header.first);
+    });
+    CHECK((tells || row.status == 200));
+  }
+}
+
+TEST_CASE("a link on another site may lead here, a form may not") {
+  const HttpHeaders headers = {{"host", "localhost:8090"},
+                               {"sec-fetch-site", "cross-site"},
+                               {"sec-fetch-mode", "navigate"},
+                               {"sec-fetch-dest", "document"}};
+  CHECK(verdict_on("GET", "/", headers) == 200);
+  CHECK(verdict_on("POST", "/log", headers) == 403);
+}
+
+TEST_CASE("where only pages ask, the name counts whoever asks") {
+  for (const char* host :
+       {"localhost:8090", "127.0.0.1", "[::1]:8090", "vizor:8090", "Own.Example:1"}) {
+    CAPTURE(host);
+    CHECK(verdict_on("GET", "/api/status", {{"host", host}}) == 200);
+  }
+  for (const char* host :
+       {"evil.example", "localhost.evil.example:8090", "127.0.0.1.evil.example"}) {
+    CAPTURE(host);
+    CHECK(verdict_on("GET", "/api/status", {{"host", host}}) == 421);
+    CHECK(verdict_on("GET", "/apis", {{"host", host}}) == 200);
+  }
+}
+
+TEST_CASE("a refusal says which flag would allow the request") {
+  CHECK(message_of({{"host", "a"}, {"origin", "http://b.example:3000"}}) ==
+        R"({"error":{"code":"forbidden","message":"cross-origin requests from the site b.example )"
+        R"(are not allowed; to allow them, start this server with -host b.example",)"
+        R"("retryable":false}})"
+        "\n");
+  CHECK(message_of({{"host", "a"}, {"origin", "null"}}) ==
+        R"({"error":{"code":"forbidden","message":"cross-origin requests from other sites )"
+        R"(are not allowed; to allow them, start this server with -host followed by the )"
+        R"(site's host name",)"
+        R"("retryable":false}})"
+        "\n");
+  CHECK(message_of({{"host", "b.example:80"}, {"origin", "http://b.example:80"}}) ==
+        R"({"error":{"code":"misdirected_request","message":"the host name )"
+        R"(\"b.example\" is not allowed (DNS rebinding protection); use an IP address, )"
+        R"(or start the server with -host b.example","retryable":false}})"
+        "\n");
+}
+
+TEST_CASE("this machine is localhost, 127.x.y.z, [::1], and the names that were given") {
+  const std::vector<std::string> hosts = {"vizor.example"};
+  for (const char* host :
+       {"LocalHost:8090", "127.0.0.1", "127.9.9.9:1", "[::1]:8090", "vizor.example:8090"}) {
+    CAPTURE(host);
+    CHECK(is_local_host(host, hosts));
+  }
+  for (const char* host : {"vizor:8090",
+                           "10.0.0.1",
+                           "[::2]",
+                           "127.evil.example",
+                           "",
+                           "0.0.0.0",
+                           "localhost.evil",
+                           "evil"}) {
+    CAPTURE(host);
+    CHECK_FALSE(is_local_host(host, hosts));
+  }
+}

@@ -1,0 +1,26 @@
+#include "net/url_userinfo.hpp"
+
+#include <doctest/doctest.h>
+
+namespace graftd {
+
+TEST_CASE("a URL is parted into what is told and what is not") {
+  struct Row {
+    std::string url;
+    std::string told;
+    std::string token;
+  };
+
+  for (const Row& row : {Row{"", "", ""},
+                         Row{"http://v:1", "http://v:1", ""},
+                         Row{"https://a:b@[::1]:1/log", "https://[::1]:1/log", "b"},
+                         Row{"https://b@v:1", "https://v:1", "b"},
+                         Row{"a:b@v:1", "v:1", "b"},
+                         Row{"http://a:b/@:c@v", "http://v", "b/@:c"},
+                         Row{"http://a:b\r\nX: y@v", "http://v", "bX:y"}}) {
+    CHECK(without_login(row.url) == row.told);
+    CHECK(token_in_url(row.url) == row.token);
+  }
+}
+
+}  // namespace graftd

@@ -1,0 +1,154 @@
+// What Consul and Vault write when little of it is there: in syslog without time and level, or by
+// one server only.
+#include "test/viz/explain/fixture.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+using namespace graftd::test;
+
+namespace {
+
+using Heads = std::vector<std::string>;
+
+Heads heads(const ReadLogs& read) {
+  Heads heads;
+  for (const auto& incident : read.story.incidents) {
+    if (incident.kind != "first-election") {
+      heads.insert(heads.begin(), to_text(incident.head));
+    }
+  }
+  return heads;
+}
+
+// "03:00:00 raft: election won" of consul1.
+std::string syslog(const std::string& host, const std::vector<std::string>& lines) {
+  std::string log;
+  for (const std::string& line : lines) {
+    log += "Jan  2 " + line.substr(0, 9) + host + " consul[100]: " + line.substr(9) + "\n";
+  }
+  return log;
+}
+
+std::string text_log(const std::string& module, const std::vector<std::string>& lines) {
+  std::string log;
+  for (const std::string& line : lines) {
+    log += "2024-01-02T" + line.substr(0, 12) + "Z [INFO]  " + module + line.substr(12) + "\n";
+  }
+  return log;
+}
+
+const std::string begins =
+    "raft: initial configuration: index=1 servers=\"[{Suffrage:Voter ID:id1 Address:10.0.0.1:8300} "
+    "{Suffrage:Voter ID:id2 Address:10.0.0.2:8300} {Suffrage:Voter ID:id3 "
+    "Address:10.0.0.3:8300}]\"";
+
+// The server at 10.0.0.1 is elected at once.
+std::vector<std::string> leader_log() {
+  return {"03:00:00.278 " + begins,
+          "03:00:06.001 raft: entering candidate state: node=\"Node at 10.0.0.1:8300 [Candidate]\" "
+          "term=2",
+          "03:00:06.020 raft: entering leader state: leader=\"Node at 10.0.0.1:8300 [Leader]\"",
+          "03:00:06.030 raft: pipelining replication: peer=\"{Voter id2 10.0.0.2:8300}\"",
+          "03:00:06.030 raft: pipelining replication: peer=\"{Voter id3 10.0.0.3:8300}\""};
+}
+
+}  // namespace
+
+TEST_CASE("Consul in syslog leaves out time and level, and tells the same") {
+  const std::string one =
+      syslog("consul1",
+             {"03:00:00 agent.server." + begins,
+              "03:00:06 agent.server.raft: entering candidate state: node=\"Node at 10.0.0.1:8300 "
+              "[Candidate]\" term=2",
+              "03:00:06 agent.server.raft: entering leader state: leader=\"Node at 10.0.0.1:8300 "
+              "[Leader]\""});
+  const std::string two = syslog(
+      "consul2",
+      {"03:00:00 agent.server." + begins,
+       "03:00:06 agent.server: New leader elected: payload=consul1",
+       "03:10:10 agent.server.raft: heartbeat timeout reached, starting election: "
+       "last-leader-addr=10.0.0.1:8300 last-leader-id=id1",
+       "03:10:10 agent.server.raft: entering candidate state: node=\"Node at 10.0.0.2:8300 "
+       "[Candidate]\" term=3",
+       "03:10:10 agent.server.raft: failed to make requestVote RPC: target=\"{Voter id1 "
+       "10.0.0.1:8300}\" error=\"dial tcp <nil>->10.0.0.1:8300: connect: connection refused\"",
+       "03:10:10 agent.server.raft: entering leader state: leader=\"Node at 10.0.0.2:8300 "
+       "[Leader]\""});
+  const ReadLogs read = read_logs({{"1.log", one}, {"2.log", two}});
+  CHECK(heads(read) == Heads{"consul1 stopped. consul2 took over after up to 2.0 s."});
+  CHECK(read.figures.programs.contains("Consul"));
+}
+
+// hashicorp/consul#4084
+TEST_CASE("a leader that others went on following did not stop when one of them missed it") {
+  const std::string log =
+      syslog("c27",
+             {"23:22:24 raft: Heartbeat timeout from \"10.0.0.28:8300\" reached, starting election",
+              "23:22:24 raft: Node at 10.0.0.27:8300 [Candidate] entering Candidate state in term "
+              "2172",
+              "23:22:24 raft: Failed to make RequestVote RPC to {Voter 10.0.0.20:8300 "
+              "10.0.0.20:8300}: read tcp 10.0.0.27:41556->10.0.0.20:8300: read: connection reset "
+              "by peer"}) +
+      syslog("c15",
+             {"23:22:24 raft: Rejecting vote request from 10.0.0.27:8300 since we have a leader: "
+              "10.0.0.28:8300"}) +
+      syslog("c19",
+             {"23:22:24 raft: Rejecting vote request from 10.0.0.27:8300 since we have a leader: "
+              "10.0.0.28:8300"}) +
+      syslog("c28",
+             {"23:22:24 raft: Failed to contact 10.0.0.27:8300 in 500.180874ms",
+              "23:22:25 raft: Failed to contact 10.0.0.27:8300 in 1.377619567s"});
+  const ReadLogs read = read_logs({{"all.log", log}});
+  CHECK(heads(read) == Heads{"c27 was partitioned. c28 remained the leader."});
+  REQUIRE(read.story.incidents.size() == 1);
+  CHECK(to_text(read.story.incidents.front()).find("c15 and c19 refused.") != std::string::npos);
+}
+
+TEST_CASE("a server that is only told who leads tells of another leader, and of no duration") {
+  const ReadLogs read =
+      read_logs({{"consul3.log",
+                  text_log("agent.server",
+                           {"03:00:00.178." + begins,
+                            "03:00:06.040: New leader elected: payload=consul1",
+                            "03:10:10.540: New leader elected: payload=consul2"})}});
+  CHECK(heads(read) == Heads{"consul2 took over from consul1."});
+  REQUIRE(read.story.incidents.size() == 1);
+  CHECK(read.story.incidents.front().leader == "consul2");
+  CHECK_FALSE(read.story.incidents.front().cost_known);
+}
+
+// hashicorp/vault#8162
+TEST_CASE("a leader alone tells whom it does not reach any more") {
+  const ReadLogs read = read_logs(
+      {{"vault-0.log",
+        text_log("storage.",
+                 {"18:01:56.349raft: failed to appendEntries to: peer=\"{Voter vault-1 "
+                  "10.42.1.58:8201}\" error=EOF",
+                  "18:01:58.780raft: failed to contact: server-id=vault-1 time=2.500435289s",
+                  "18:02:03.712raft: failed to contact: server-id=vault-1 time=7.432150051s",
+                  "18:02:06.597raft: failed to heartbeat to: peer=10.42.1.58:8201 error=\"dial tcp "
+                  "10.42.1.58:8201: i/o timeout\""})}});
+  CHECK(heads(read) == Heads{"10.42.1.58:8201 was unreachable. vault-0 remained the leader."});
+}
+
+TEST_CASE("a follower was down from when its leader lost it, and not from its next start on") {
+  std::vector<std::string> leader = leader_log();
+  leader.insert(
+      leader.end(),
+      {"03:10:00.524 raft: failed to appendEntries to: peer=\"{Voter id3 10.0.0.3:8300}\" "
+       "error=EOF",
+       "03:10:00.900 raft: failed to heartbeat to: peer=10.0.0.3:8300 backoff time=10ms "
+       "error=\"dial tcp <nil>->10.0.0.3:8300: connect: connection refused\"",
+       "03:10:30.630 raft: pipelining replication: peer=\"{Voter id3 10.0.0.3:8300}\""});
+  const std::string follows =
+      "03:00:00.179 raft: entering follower state: follower=\"Node at 10.0.0.3:8300 [Follower]\" "
+      "leader-address= leader-id=";
+  const std::vector<std::string> follower = {
+      "03:00:00.178 " + begins, follows, "03:10:30.178 " + begins};
+  const ReadLogs read =
+      read_logs({{"a.log", text_log("", leader)}, {"c.log", text_log("", follower)}});
+  CHECK(heads(read) == Heads{"c was down for 30 s. a remained the leader."});
+}

@@ -1,0 +1,173 @@
+// The same logs as kubectl, docker, journald and others hand them out tell the same.
+#include "core/json_writer.hpp"
+#include "test/viz/explain/fixture.hpp"
+#include "test/viz/fixture.hpp"
+#include "viz/explain/summary.hpp"
+
+#include <doctest/doctest.h>
+#include <zlib.h>
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <vector>
+
+using namespace graftd;
+using namespace graftd::test;
+
+namespace {
+
+// A member's line in another form. `time`: when it was written, "2026-12-18T21:17:37.350Z".
+using Wrap = std::function<std::string(
+    const std::string& member, const std::string& time, const std::string& line)>;
+
+std::string member_of(const LogFile& file) { return file.name.substr(0, file.name.find('.')); }
+
+std::string as_one_text(const std::vector<std::string>& lines) {
+  std::string text;
+  for (const std::string& line : lines) {
+    text += line + "\n";
+  }
+  return text;
+}
+
+std::string quoted(const std::string& text) {
+  std::string out;
+  append_json_string(out, text);
+  return out;
+}
+
+// All members in one file, one after the other, as `kubectl logs -l` does it.
+std::vector<LogFile> wrapped(const std::string& run, const Wrap& wrap) {
+  LogFile all{"all.log", ""};
+  for (const LogFile& file : recorded_logs(run)) {
+    for (const std::string& line : lines_of(file.text)) {
+      const std::size_t at = line.find("\"ts\":\"");
+      const std::string time = at == std::string::npos ? "" : line.substr(at + 6, 24);
+      all.text += wrap(member_of(file), time, line);
+    }
+  }
+  return {all};
+}
+
+std::string packed(const std::string& text) {
+  z_stream stream = {};
+  REQUIRE(deflateInit2(&stream, 6, Z_DEFLATED, 16 + MAX_WBITS, 8, Z_DEFAULT_STRATEGY) == Z_OK);
+  std::string out(text.size() + 1024, '\0');
+  std::string input = text;
+  stream.next_in = reinterpret_cast<Bytef*>(input.data());
+  stream.avail_in = static_cast<uInt>(input.size());
+  stream.next_out = reinterpret_cast<Bytef*>(out.data());
+  stream.avail_out = static_cast<uInt>(out.size());
+  REQUIRE(deflate(&stream, Z_FINISH) == Z_STREAM_END);
+  out.resize(stream.total_out);
+  deflateEnd(&stream);
+  return out;
+}
+
+struct Wrapping {
+  const char* name;
+  Wrap wrap;
+};
+
+const std::vector<Wrapping>& forms() {
+  static const std::vector<Wrapping> all = {
+      {"as they are, one after the other", [](auto&, auto&, auto& line) { return line + "\n"; }},
+      {"kubectl logs --prefix",
+       [](auto& member, auto&, auto& line) { return "[pod/" + member + "/etcd] " + line + "\n"; }},
+      {"stern", [](auto& member, auto&, auto& line) { return member + " etcd " + line + "\n"; }},
+      {"docker compose logs, in colours",
+       [](auto& member, auto&, auto& line) {
+         return "\x1b[36m" + member + "  |\x1b[0m " + line + "\n";
+       }},
+      {"docker's json-file",
+       [](auto&, auto& time, auto& line) {
+         return "{\"log\":" + quoted(line + "\n") + R"(,"stream":"stderr","time":")" + time +
+                "\"}\n";
+       }},
+      {"docker's json-file, long lines in pieces",
+       [](auto&, auto& time, auto& line) {
+         const std::string end = R"(,"stream":"stderr","time":")" + time + "\"}\n";
+         return "{\"log\":" + quoted(line.substr(0, 99)) + end +
+                "{\"log\":" + quoted(line.substr(std::min<std::size_t>(99, line.size())) + "\n") +
+                end;
+       }},
+      {"CRI, long lines in pieces",
+       [](auto&, auto& time, auto& line) {
+         return time + " stderr P " + line.substr(0, 99) + "\n" + time + " stderr F " +
+                line.substr(std::min<std::size_t>(99, line.size())) + "\n";
+       }},
+      {"kubectl logs --timestamps",
+       [](auto&, auto& time, auto& line) { return time + " " + line + "\n"; }},
+      {"journalctl -o short-iso",
+       [](auto& member, auto& time, auto& line) {
+         return time.substr(0, 19) + "+0000 " + member + " etcd[712]: " + line + "\n";
+       }},
+      {"journalctl",
+       [](auto& member, auto& time, auto& line) {
+         return "Dec 18 " + time.substr(11, 8) + " " + member + " etcd[712]: " + line + "\n";
+       }},
+      {"journalctl -o json",
+       [](auto& member, auto&, auto& line) {
+         return R"({"_HOSTNAME":")" + member +
+                R"(","__REALTIME_TIMESTAMP":"1797628657350000","MESSAGE":)" + quoted(line) + "}\n";
+       }},
+      {"grep -Hn",
+       [](auto& member, auto&, auto& line) { return member + ".log:17:" + line + "\n"; }},
+      {"pasted as a quotation, by Windows",
+       [](auto&, auto&, auto& line) { return "  > " + line + "\r\n"; }}};
+  return all;
+}
+
+}  // namespace
+
+TEST_CASE("whatever was put around log lines, they tell the same") {
+  for (const std::string& run : recorded_runs()) {
+    const std::vector<LogFile> plain = recorded_logs(run);
+    if (plain.front().text.find("\"ts\"") == std::string::npos) {
+      continue;  // those without times that can be put around them
+    }
+    CAPTURE(run);
+    const std::vector<std::string> told = told_by(read_logs(plain));
+    for (const Wrapping& form : forms()) {
+      const std::string name = form.name;
+      CAPTURE(name);
+      const ReadLogs logs = read_logs(wrapped(run, form.wrap));
+      CHECK(logs.figures.not_understood == 0);
+      CHECK(as_one_text(told_by(logs)) == as_one_text(told));
+    }
+  }
+}
+
+TEST_CASE("packed files are read, also when their end is missing") {
+  for (const std::string& run : recorded_runs()) {
+    CAPTURE(run);
+    std::vector<LogFile> files = recorded_logs(run);
+    const std::vector<std::string> told = told_by(read_logs(files));
+    for (LogFile& file : files) {
+      file = {file.name + ".gz", packed(file.text)};
+    }
+    CHECK(as_one_text(told_by(read_logs(files))) == as_one_text(told));
+    files.front().text.resize(files.front().text.size() / 2);
+    const ReadLogs cut = read_logs(files);
+    CHECK(cut.figures.broken == std::vector<std::string>{files.front().name});
+    CHECK(cut.figures.lines > 0);
+  }
+}
+
+TEST_CASE("a clock that is hours off, and one that is by seconds, are put right by an election") {
+  for (const std::string& run : recorded_runs()) {
+    std::vector<LogFile> files = recorded_logs(run);
+    if (run != "slow-disk" && run != "leader-killed") {
+      continue;
+    }
+    CAPTURE(run);
+    const ReadLogs right = read_logs(files);
+    std::string& text = files.at(0).text;
+    for (std::size_t at = text.find("T21:1"); at != std::string::npos;
+         at = text.find("T21:1", at)) {
+      text.replace(at, 4, "T04:");  // node0 is 17 hours behind
+    }
+    CHECK(as_one_text(told_by(read_logs(files))) == as_one_text(told_by(right)));
+  }
+}

@@ -1,0 +1,133 @@
+// What nodes of graftd write for people. The lines are of real nodes: node0 was killed at 35.528,
+// node1 and node0 at 41.123, and node2 was told to end at 49.174.
+#include "test/viz/explain/fixture.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+using namespace graftd::test;
+
+namespace {
+
+struct Told {
+  const char* at;
+  const char* level;
+  const char* message;
+  std::vector<std::pair<std::string, std::string>> fields{};
+};
+
+const std::vector<Told> node2 = {
+    {"33.272",
+     "info",
+     "started graftd",
+     {{"version", "0.1.0"}, {"mode", "restart"}, {"data_dir", "d2"}, {"cluster", "01MA"}}},
+    {"33.331", "info", "following leader", {{"leader", "node0"}, {"term", "2"}}},
+    {"33.431",
+     "info",
+     "member added",
+     {{"member", "node1"}, {"address", ":2"}, {"role", "voter"}, {"voters", "node0,node1,node2"}}},
+    {"35.582",
+     "info",
+     "following leader",
+     {{"leader", "node1"}, {"term", "3"}, {"previous_leader", "node0"}}},
+    {"37.300",
+     "warning",
+     "lost connection to peer",
+     {{"peer", "node0"}, {"error", "127.0.0.1:26110: Connection refused"}}},
+    {"38.676", "info", "peer is reachable again", {{"peer", "node0"}, {"after", "3.1s"}}},
+    {"42.324",
+     "warning",
+     "lost connection to peer",
+     {{"peer", "node1"}, {"error", "127.0.0.1:26111: Connection refused"}}},
+    {"44.327",
+     "warning",
+     "no leader; writes are unavailable on this node",
+     {{"duration", "3.0s"}, {"quorum", "2/3"}, {"unreachable", "node0,node1"}}},
+    {"46.220", "info", "peer is reachable again", {{"peer", "node1"}, {"after", "5.0s"}}},
+    {"46.223",
+     "info",
+     "peer is reachable again",
+     {{"peer", "node0"}, {"after", "5.0s"}, {"suppressed", "1"}}},
+    {"46.236",
+     "info",
+     "elected leader",
+     {{"term", "4"},
+      {"votes", "2/3"},
+      {"voted_by", "node1,node2"},
+      {"reason", "election"},
+      {"previous_leader", "node1"},
+      {"leaderless_for", "4.9s"}}},
+    {"49.175", "info", "shutting down", {}},
+    {"49.182", "info", "stepped down as leader", {{"reason", "transfer"}, {"successor", "node0"}}},
+    {"49.184",
+     "info",
+     "following leader",
+     {{"leader", "node0"}, {"term", "5"}, {"previous_leader", "node2"}}},
+    {"50.187", "info", "stopped", {{"exit_code", "0"}}}};
+
+std::string as_text(const std::vector<Told>& lines) {
+  std::string log;
+  for (const Told& line : lines) {
+    log +=
+        std::string("2026-12-20T19:56:") + line.at + "Z node2 " + line.level + ": " + line.message;
+    for (const auto& [key, value] : line.fields) {
+      log += " " + key + "=" + (value.find(' ') == std::string::npos ? value : "\"" + value + "\"");
+    }
+    log += "\n";
+  }
+  return log;
+}
+
+std::string as_json(const std::vector<Told>& lines) {
+  std::string log;
+  for (const Told& line : lines) {
+    log += std::string(R"({"time":"2026-12-20T19:56:)") + line.at + R"(Z","level":")" + line.level +
+           R"(","node":"node2","msg":")" + line.message + "\"";
+    for (const auto& [key, value] : line.fields) {
+      const bool is_number = key == "term" || key == "exit_code" || key == "suppressed";
+      log += ",\"" + key + "\":" + (is_number ? value : "\"" + value + "\"");
+    }
+    log += "}\n";
+  }
+  return log;
+}
+
+}  // namespace
+
+TEST_CASE("the log of a node of graftd tells who led, who was lost, and who was told to end") {
+  const ReadLogs read = read_logs({{"node2.err", as_text(node2)}});
+  CHECK(read.figures.not_understood == 0);
+  CHECK(read.figures.programs.contains("graftd"));
+  std::string story;
+  for (auto it = read.story.incidents.rbegin(); it != read.story.incidents.rend(); ++it) {
+    story += it->kind + ": " + to_text(it->head) + "\n";
+  }
+  CHECK(story.find("leader-stopped: node0 stopped. Meanwhile node1 took over.\n") !=
+        std::string::npos);
+  CHECK(story.find("leader-shutdown: node2 was shut down. ") != std::string::npos);
+}
+
+TEST_CASE("with -log-format json it is the same") {
+  CHECK(told_by(read_logs({{"node2.err", as_json(node2)}})) ==
+        told_by(read_logs({{"node2.err", as_text(node2)}})));
+}
+
+TEST_CASE("a log of graftd tells who founded the cluster, and no duration that it does not know") {
+  const std::string log =
+      "2026-12-21T12:28:16.679Z node0 info: bootstrapping cluster from -peers quorum=2/3\n"
+      "2026-12-21T12:28:16.701Z node0 info: started graftd version=0.1.0 mode=bootstrap\n"
+      "2026-12-21T12:28:16.710Z node0 info: elected leader term=2 votes=1/1 voted_by=node0 "
+      "reason=election\n"
+      "2026-12-21T12:28:39.182Z node0 info: following leader leader=node1 term=3 "
+      "previous_leader=node0\n"
+      "2026-12-21T12:28:49.246Z node0 info: elected leader term=4 votes=2/3 voted_by=node0,node2 "
+      "reason=election previous_leader=node1\n";
+  const ReadLogs read = read_logs({{"node0.err", log}});
+  REQUIRE(read.story.incidents.size() == 3);
+  CHECK(to_text(read.story.incidents.back().head) == "node0 bootstrapped the cluster.");
+  CHECK_FALSE(read.story.incidents.front().cost_known);
+  CHECK(to_text(read.story.incidents.front().head).ends_with(" node0 took over."));
+}

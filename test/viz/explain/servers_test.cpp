@@ -1,0 +1,133 @@
+// What happened to clusters of hashicorp/raft, as their logs tell it. The lines are of real servers
+// of version 1.1.2; what was done to them stands at each case.
+#include "test/viz/explain/fixture.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+using namespace graftd::test;
+
+namespace {
+
+// All but how it began.
+std::vector<std::string> heads_of_servers(const ReadLogs& read) {
+  std::vector<std::string> told;
+  for (auto it = read.story.incidents.rbegin(); it != read.story.incidents.rend(); ++it) {
+    if (it->kind != "first-election") {
+      told.push_back(to_text(it->head));
+    }
+  }
+  return told;
+}
+
+// "34.747 WARN heartbeat timeout ...": the second within 19:21, the level, and the rest.
+std::string text_log(const std::vector<std::string>& lines) {
+  std::string log;
+  for (const std::string& line : lines) {
+    const std::size_t level = line.find(' ') + 1;
+    const std::size_t rest = line.find(' ', level) + 1;
+    log += "2026-12-20T19:21:" + line.substr(0, level - 1) + "Z [" +
+           line.substr(level, rest - level - 1) + "] agent.server.raft: " + line.substr(rest) +
+           "\n";
+  }
+  return log;
+}
+
+std::string json_log(const std::vector<std::string>& lines) {
+  std::string log;
+  for (const std::string& line : lines) {
+    log += R"({"@level":"info","@module":"storage.raft","@timestamp":"2026-12-20T19:22:)" +
+           line.substr(0, 6) + R"(000Z",)" + line.substr(7) + "}\n";
+  }
+  return log;
+}
+
+const std::string servers =
+    R"("[{Suffrage:Voter ID:srv-a Address:10.9.0.10:8300} {Suffrage:Voter ID:srv-b )"
+    R"(Address:10.9.0.11:8300} {Suffrage:Voter ID:srv-c Address:10.9.0.12:8300}]")";
+const std::string servers_begin = "INFO initial configuration: index=1 servers=" + servers;
+
+}  // namespace
+
+// c was killed at 33.623.
+TEST_CASE("the log of the server that took over names the leader that was killed") {
+  const std::string log = text_log(
+      {"27.323 " + servers_begin,
+       "27.324 INFO entering follower state: follower=\"Node at 10.9.0.11:8300 [Follower]\" "
+       "leader=",
+       "34.782 WARN rejecting vote request since we have a leader: from=10.9.0.10:8300 "
+       "leader=10.9.0.12:8300",
+       "35.278 WARN heartbeat timeout reached, starting election: last-leader=10.9.0.12:8300",
+       "35.278 INFO entering candidate state: node=\"Node at 10.9.0.11:8300 [Candidate]\" term=3",
+       "35.323 ERROR failed to make requestVote RPC: target=\"{Voter srv-c 10.9.0.12:8300}\" "
+       "error=\"dial tcp 10.9.0.12:8300: connect: connection refused\"",
+       "36.368 WARN Election timeout reached, restarting election",
+       "36.368 INFO entering candidate state: node=\"Node at 10.9.0.11:8300 [Candidate]\" term=4",
+       "36.406 INFO election won: tally=2",
+       "36.407 INFO entering leader state: leader=\"Node at 10.9.0.11:8300 [Leader]\""});
+  const ReadLogs read = read_logs({{"b.log", log}});
+  CHECK(heads_of_servers(read) ==
+        std::vector<std::string>{"10.9.0.12:8300 stopped. b took over after 2.1 s."});
+}
+
+// Nothing was done but that the others were not reached for a moment.
+TEST_CASE("a leader that heard too few did not stand still, and is elected again") {
+  const std::string log = text_log(
+      {"55.220 WARN failed to contact: server-id=srv-b time=501.213801ms",
+       "55.301 WARN failed to contact: server-id=srv-c time=520.110011ms",
+       "55.301 WARN failed to contact quorum of nodes, stepping down",
+       "55.301 INFO entering follower state: follower=\"Node at 10.9.0.10:8300 [Follower]\" "
+       "leader-address= leader-id=",
+       "56.812 WARN heartbeat timeout reached, starting election: last-leader-addr= "
+       "last-leader-id=",
+       "56.812 INFO entering candidate state: node=\"Node at 10.9.0.10:8300 [Candidate]\" term=92",
+       "56.840 INFO election won: term=92 tally=2",
+       "56.840 INFO entering leader state: leader=\"Node at 10.9.0.10:8300 [Leader]\""});
+  CHECK(heads_of_servers(read_logs({{"a.log", log}})) ==
+        std::vector<std::string>{
+            "a lost contact with the other nodes. a was elected again after 2.1 s."});
+}
+
+// c was stopped from 04.953 to 10.959. As JSON, nobody says who it is.
+TEST_CASE("servers that never say their address are told apart, and a leader that stood still") {
+  const std::string configuration =
+      R"("@message":"initial configuration","index":1,"servers":)" + servers;
+  const std::string misses = R"("@message":"heartbeat timeout reached, starting election",)";
+  const std::string stands = R"("@message":"entering candidate state","node":{},"term":)";
+  const std::string leads = R"("@message":"entering leader state","leader":{})";
+  const std::string reaches = R"("@message":"pipelining replication","peer":)";
+  const std::string a = R"({"Suffrage":0,"ID":"srv-a","Address":"10.9.0.10:8300"})";
+  const std::string b = R"({"Suffrage":0,"ID":"srv-b","Address":"10.9.0.11:8300"})";
+  const std::string c = R"({"Suffrage":0,"ID":"srv-c","Address":"10.9.0.12:8300"})";
+  const std::string later = R"("@message":"peer has newer term, stopping replication","peer":)";
+  const ReadLogs read = read_logs(
+      {{"a.log",
+        json_log(
+            {"00.659 " + configuration,
+             "06.162 " + misses + R"("last-leader":"10.9.0.12:8300")",
+             "06.163 " + stands + "3",
+             "09.104 \"@message\":\"entering follower state\",\"follower\":{},\"leader\":\"\""})},
+       {"b.log",
+        json_log({"00.651 " + configuration,
+                  "07.631 " + misses + R"("last-leader":"10.9.0.12:8300")",
+                  "07.631 " + stands + "4",
+                  "09.122 " + leads,
+                  "09.124 " + reaches + a,
+                  "10.991 " + reaches + c})},
+       {"c.log",
+        json_log({"00.714 " + configuration,
+                  "01.137 " + misses + R"("last-leader":"")",
+                  "01.137 " + stands + "2",
+                  "01.195 " + leads,
+                  "01.196 " + reaches + b,
+                  "01.207 " + reaches + a,
+                  "10.962 " + later + a,
+                  "10.990 \"@message\":\"entering follower state\",\"follower\":{},"
+                  "\"leader\":\"10.9.0.11:8300\""})}});
+  CHECK(read.missing.empty());
+  CHECK(read.story.members.size() == 3);
+  CHECK(heads_of_servers(read) ==
+        std::vector<std::string>{"c was paused. b took over after 4.0 s."});
+}

@@ -1,0 +1,115 @@
+#pragma once
+
+#include "viz/eventlog/faults.hpp"
+#include "viz/ingest/event.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace graftd::viz {
+
+enum class Alive : std::uint8_t {
+  up,
+  silent,   // no event for a while: nobody knows
+  stopped,  // it said so
+};
+
+struct NodeState {
+  std::string run;
+  std::string role = "unknown";
+  std::string leader;
+  std::string vote;
+  std::string http;  // where it takes requests; empty when its start was not seen
+  std::string raft;  // where it hears the others; the same
+  std::uint64_t term = 0;
+  std::uint64_t commit = 0;
+  std::uint64_t applied = 0;
+  std::uint64_t last = 0;
+  std::uint64_t incarnation = 0;
+  bool stopped = false;
+  bool inferred = false;
+  std::int64_t last_seen_us = 0;
+  // The place of the last event that was taken: an older one does not change the state.
+  std::uint64_t seq = 0;
+  std::int64_t time_ns = 0;
+};
+
+struct Violation {
+  std::string rule;
+  std::string text;
+  std::uint64_t number = 0;  // of the event that shows it
+};
+
+struct Counters {
+  std::uint64_t events = 0;
+  std::uint64_t duplicates = 0;
+  std::uint64_t malformed = 0;
+  std::uint64_t gaps = 0;
+  std::uint64_t late = 0;
+  std::uint64_t refused = 0;
+};
+
+// The state of the cluster after a prefix of the stream: a function of the events and nothing else.
+// Only who is silent depends on the time it is looked at.
+class View {
+ public:
+  // A healthy node reports at least once a second. Log lines come when there is something to say: a
+  // healthy Consul may write none for hours, so of a node that has nothing else silence says
+  // nothing.
+  static constexpr std::int64_t silent_us = 1'500'000;
+  // The next ones are counted and left out.
+  static constexpr std::size_t nodes_max = 16;
+  static constexpr std::size_t violations_max = 16;
+  // Terms whose leader is remembered: the highest ones.
+  static constexpr std::size_t terms_max = 1024;
+
+  void apply(const StoredEvent& event);
+  void set_received(std::uint64_t duplicates, std::uint64_t malformed, std::uint64_t refused);
+
+  const std::map<std::string, NodeState>& nodes() const { return nodes_; }
+
+  std::vector<FaultChange> faults() const { return faults_.in_force(); }
+
+  const std::vector<Violation>& violations() const { return violations_; }
+
+  const Counters& counters() const { return counters_; }
+
+  // Who votes; all nodes that reported when no configuration was seen.
+  std::vector<std::string> voters() const;
+
+  // How far the nodes' clocks are ahead of vizor's: that of the node in the middle, since one that
+  // is wrong must not make all others look silent. What an event took to come counts too.
+  std::int64_t ahead_us() const;
+
+ private:
+  void apply_to_node(const StoredEvent& event);
+  bool make_room(std::int64_t now_us);
+  void begin_run(const std::string& run, std::int64_t now_us);
+  void change(NodeState& node, const StoredEvent& event);
+  void note_leader(const StoredEvent& event);
+  void note_members(const MemberList& members);
+  void forget_removed(std::int64_t now_us);
+  void add_violation(const std::string& rule, const std::string& text);
+  FaultChange with_names(FaultChange fault) const;
+
+  std::map<std::string, NodeState> nodes_;
+  std::vector<std::string> voters_;
+  MemberList members_;             // by the latest entry that was told of
+  std::set<std::string> removed_;  // were members, and are no more
+  Faults faults_;
+  std::map<std::uint64_t, std::string> leaders_;  // of a term
+  std::vector<Violation> violations_;
+  Counters counters_;
+  std::string run_;
+};
+
+Alive alive(const NodeState& node, std::int64_t now_us);
+// Over all nodes; 0 when there is none.
+std::uint64_t highest(const View& view, std::uint64_t NodeState::*field);
+
+}  // namespace graftd::viz

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "viz/eventlog/cluster_view.hpp"
+#include "viz/timeline/timeline.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace graftd::viz {
+
+// The whole state as the page gets it. Whether all is well, and who is there, it says in the words
+// of `story`; without one, as in the keyframes of a record, it has the figures alone.
+std::string state_json(const View& view, std::int64_t now_us, const story::Story* story = nullptr);
+
+}  // namespace graftd::viz

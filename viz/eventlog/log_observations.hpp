@@ -1,0 +1,15 @@
+#pragma once
+
+#include "viz/eventlog/cluster_view.hpp"
+#include "viz/ingest/event.hpp"
+#include "viz/timeline/observation.hpp"
+
+#include <vector>
+
+namespace graftd::viz {
+
+// What a log line of another program says for the story, as far as it says more than `before`, the
+// view without it: such lines repeat themselves.
+std::vector<story::Sign> signs_of_line(const StoredEvent& event, const View& before);
+
+}  // namespace graftd::viz

@@ -1,0 +1,153 @@
+// Times and numbers as people read them.
+
+/** @param {number} value */
+export function grouped(value) {
+  return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, ",");
+}
+
+/**
+ * @param {number} value
+ * @param {number} low
+ * @param {number} high where it is below `low`, it wins
+ */
+export function clamp(value, low, high) {
+  return Math.min(Math.max(value, low), high);
+}
+
+/**
+ * @param {number} value
+ * @param {number} width
+ */
+function padded(value, width) {
+  return String(value).padStart(width, "0");
+}
+
+/** 2001: a smaller number counts from the start of something, not from 1970. */
+const EPOCH_US = 978_307_200_000_000;
+
+/**
+ * "12:03:04.1234" by the reader's clock, or "1.5658" seconds of a clock without a date.
+ * @param {number} us
+ */
+export function timeOfDay(us) {
+  if (!Number.isFinite(us)) return "";
+  if (us < EPOCH_US) return (us / 1e6).toFixed(4);
+  const date = new Date(Math.floor(us / 1000));
+  return `${clockTime(date.getTime())}.${padded(Math.floor((us % 1e6) / 100), 4)}`;
+}
+
+/**
+ * "12:03:04"
+ * @param {number} ms
+ */
+export function clockTime(ms) {
+  const date = new Date(ms);
+  const parts = [date.getHours(), date.getMinutes(), date.getSeconds()];
+  return parts.map((part) => padded(part, 2)).join(":");
+}
+
+/**
+ * "12:03:04", and before it the day, if it is another one: "24 Nov, 12:03:04"
+ * @param {number} us
+ * @param {number} now µs
+ */
+export function dayTime(us, now) {
+  const [day, today] = [us, now].map((one) =>
+    new Date(one / 1000).toLocaleDateString("en-GB", { day: "numeric", month: "short" }));
+  return day === today ? clockTime(us / 1000) : `${day}, ${clockTime(us / 1000)}`;
+}
+
+/**
+ * "now", "3.2 s", "4 min", "2 h"
+ * @param {number} ms
+ */
+export function age(ms) {
+  if (ms < 1500) return "now";
+  if (ms < 10_000) return `${(ms / 1000).toFixed(1)} s`;
+  if (ms < 90_000) return `${Math.round(ms / 1000)} s`;
+  if (ms < 5_400_000) return `${Math.round(ms / 60_000)} min`;
+  return `${Math.round(ms / 3_600_000)} h`;
+}
+
+/** Up to how many of a unit it is told in, what one is in µs, and its name. */
+const UNITS = /** @type {const} */ ([[90e6, 1e6, "s"], [90 * 60e6, 60e6, "minutes"],
+  [36 * 3600e6, 3600e6, "hours"], [Infinity, 86400e6, "days"]]);
+
+/**
+ * "36 ms", "0.68 s", "9.1 s", "75 s", "10 minutes": as the story says it.
+ * @param {number} us
+ */
+export function lasting(us) {
+  if (us < 99_500) return `${Math.round(us / 1000)}\u00a0ms`;
+  if (us < 9_950_000) return `${(us / 1e6).toFixed(us < 995_000 ? 2 : 1)}\u00a0s`;
+  const [, one, name] = UNITS.find(([below]) => us < below) ?? UNITS[3];
+  return `${Math.round(us / one)}\u00a0${name}`;
+}
+
+/**
+ * What the server's clock says, learnt from what it tells: while a node is up, the newest "last
+ * seen" is about now. Without such a hint the two clocks are taken to agree.
+ */
+export class ServerClock {
+  constructor() {
+    this.offset = 0;
+  }
+
+  /**
+   * @param {import("./types.js").ClusterState} state
+   * @param {number} now ms, of the page
+   */
+  observe(state, now) {
+    let newest = 0;
+    for (const node of Object.values(state.nodes)) {
+      if (node.alive === "up") newest = Math.max(newest, (node.last_seen ?? 0) / 1000);
+    }
+    if (newest > 0) this.offset = newest - now;
+  }
+
+  /** @param {number} now ms, of the page */
+  at(now) {
+    return now + this.offset;
+  }
+}
+
+/** Events a second over the last two seconds. */
+export class Rate {
+  constructor() {
+    /** @type {{at: number, count: number}[]} */
+    this.marks = [];
+  }
+
+  /**
+   * @param {number} count
+   * @param {number} now ms
+   */
+  add(count, now) {
+    const last = this.marks.at(-1);
+    if (last && now - last.at < 100) last.count += count;
+    else this.marks.push({ at: now, count });
+  }
+
+  /** @param {number} now ms */
+  perSecond(now) {
+    while (this.marks.length > 0 && now - (this.marks[0]?.at ?? now) > 2000) this.marks.shift();
+    return this.marks.reduce((sum, mark) => sum + mark.count, 0) / 2;
+  }
+}
+
+/** A time is told when it is known that much better than it is long. */
+const PRECISE = 50;
+const AT_ONCE_US = 500;
+
+/**
+ * How long after the first row; the time itself, where the clock is too coarse to tell.
+ * @param {import("./timeline.js").Row} row
+ * @param {import("./timeline.js").Row|undefined} first
+ */
+export function timeOf(row, first = row) {
+  const open = (row.to ?? row.at) - row.at + (first.to ?? first.at) - first.at;
+  const later = row.at - first.at;
+  const coarse = open >= AT_ONCE_US && open * PRECISE >= later;
+  if (row === first || coarse) return clockTime(row.at / 1000);
+  return later < AT_ONCE_US ? "at once" : `+${lasting(later)}`;
+}

@@ -1,0 +1,85 @@
+// The frame of the second level: what is around the expert's views.
+
+import { el, icon } from "../core/dom.js";
+import { titleOf, VIEWS } from "../core/view_registry.js";
+
+/** Those that the story leads to have a tab each, the others are in a menu. */
+export const TABS = ["overview", "log", "events", "ring", "kv", "checks"];
+
+/**
+ * @param {string} id
+ * @param {string} key
+ * @param {string} text
+ */
+function keyed(id, key, text) {
+  return el("button", { id, "aria-keyshortcuts": key, title: key }, text);
+}
+
+/** What the table of events shows, and how. */
+function toolbar() {
+  const filter = el("input", { id: "filter", type: "text", "aria-label": "filter",
+    "aria-describedby": "filter-error", "aria-keyshortcuts": "/",
+    placeholder: 'node:n2 type:vote,role T3 key:k1 "text" -hb' });
+  Object.assign(filter, { spellcheck: false, autocomplete: "off", autocapitalize: "off" });
+  return el("div", { class: "toolbar" },
+    el("div", { class: "filter-box" }, filter,
+      el("span", { id: "filter-error", class: "error", "aria-live": "polite" })),
+    el("div", { class: "find-box" }, el("input", { id: "find", placeholder: "search all",
+      "aria-label": "search all events", "aria-keyshortcuts": "F" })),
+    el("button", { id: "heartbeats", "aria-keyshortcuts": "h",
+      title: "h: heartbeats, replies, periodic stats and repeated events" }, "Heartbeats"),
+    el("div", { class: "switch", role: "group", "aria-label": "table layout" },
+      el("button", { id: "by-node", title: "v" }, "By node"),
+      el("button", { id: "flat", title: "v" }, "Flat")));
+}
+
+/** @param {string[]} names */
+function views(...names) {
+  return names.map((name) => document.createElement(`vizor-${name}`));
+}
+
+/**
+ * The last of them has the key 0, the one before it none.
+ * @param {string} view
+ */
+function tab(view) {
+  const at = VIEWS.indexOf(view);
+  const key = at < 9 ? at + 1 : at === VIEWS.length - 1 ? 0 : null;
+  return el("button", { "data-view": view, "aria-keyshortcuts": key, title: key },
+    titleOf(view));
+}
+
+/** The way back, the views, and what is done with all of them. */
+function bar() {
+  const back = el("a", { class: "back" }, icon("ArrowLeft"), "Story");
+  back.href = "#story";
+  // Where there is no room for tabs, the menu has all views, and what else there was no room for.
+  const all = VIEWS.map((view) => {
+    const item = tab(view);
+    item.classList.toggle("tabbed", TABS.includes(view));
+    return item;
+  });
+  const others = [["y", "Copy link"], ["x", "Export"]].map(([key = "", text]) =>
+    el("button", { class: "tabbed", "aria-keyshortcuts": key }, text));
+  const menu = el("details", { id: "others" },
+    el("summary", {}, el("span", { id: "more-text" }, "More"), icon("down")),
+    el("div", { class: "menu" }, ...all, ...others));
+  return el("div", { class: "tab-bar" }, back,
+    el("nav", { id: "tabs", "aria-label": "views" }, ...TABS.map(tab), menu),
+    el("div", { class: "buttons" }, keyed("pause", "Space", "Pause"),
+      keyed("link", "y", "Copy link"), keyed("export", "x", "Export")));
+}
+
+/** From top to bottom. Each view fills its own element. */
+export function levelOf() {
+  return el("div", { class: "expert" }, bar(), ...views("verdict"),
+    el("ul", { id: "violations", hidden: true, "aria-label": "invariant violations" }),
+    el("div", { class: "views" },
+      el("div", { class: "panels" },
+        el("div", { class: "side" }, ...views("cluster", "checks", "inspector")),
+        el("div", { class: "middle" }, ...views("grid", "spacetime", "forks", "keyvalues",
+          "metrics", "compare", "faults"))),
+      el("div", { class: "table" }, toolbar(), ...views("events"))),
+    el("div", { class: "timeline" }, ...views("scrub"), keyed("follow", "l", "following")),
+    ...views("help", "export"));
+}

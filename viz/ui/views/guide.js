@@ -1,0 +1,35 @@
+// By "?" on the first screen: how the journey is read, and the keys.
+
+import { dialogOf, el } from "../core/dom.js";
+import { copyable, LESSONS_COMMAND } from "./empty_state.js";
+import { legend } from "./incident_diagram.js";
+
+const KEYS = `
+[ older incident
+] newer incident
+← → previous or next row
+p play the open incident
+l back to now
+y copy a link to this view
+1 – 0 advanced views
+o open logs
+t theme: auto, light, dark
+? this help
+`.trim().split("\n");
+
+export function guide() {
+  const rows = KEYS.flatMap((line) => {
+    const [, keys = "", text = ""] = /^(. [–→] ?.?|.) (.+)$/.exec(line) ?? [];
+    return [el("dt", {}, ...keys.trim().split(" ").map((key) =>
+      (key === "–" ? "to " : el("kbd", {}, key)))), el("dd", {}, text)];
+  });
+  return dialogOf("Legend", legend(), el("h2", { class: "part" }, "Shortcuts"),
+    el("dl", {}, ...rows));
+}
+
+export function lessons() {
+  return dialogOf("Learn Raft",
+    el("p", {}, "Five short lessons on a simulated cluster: stop the leader and " +
+      "see what happens. They need no network and no other program. Start them in a terminal:"),
+    copyable(LESSONS_COMMAND));
+}

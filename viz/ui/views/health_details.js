@@ -1,0 +1,247 @@
+// How the cluster is, in figures: who leads, what is wrong, how fresh it is; below it, only when
+// there is a reason, broken rules. And what the checks of Raft's properties found.
+
+import {
+  bdi, byId, el, icon, muted, panelHead, setAttribute, setIcon, setText,
+} from "../core/dom.js";
+import { visible } from "../core/sanitize.js";
+import { grouped } from "../core/time.js";
+import { copyText } from "./copy.js";
+
+const ANNOUNCE_EVERY_MS = 1000;
+const VIOLATIONS_SHOWN = 5;
+const FAULTS_SHOWN = 2;
+const CHECKS_MAX = 64;
+const WITNESSES_MAX = 8;
+/** @type {Record<string, string>} */
+const LEVEL_ICONS = { ok: "check", warn: "warn", bad: "cross" };
+/** @type {Record<string, string>} */
+const CHECK_ICONS = { holds: "check", violated: "cross" };
+
+/** @typedef {import("../core/store.js").Store} Store */
+/** @typedef {import("../core/types.js").Check} Check */
+/** @typedef {import("../core/types.js").ClusterState} ClusterState */
+
+export class VerdictView extends HTMLElement {
+  constructor() {
+    super();
+    this.mark = icon("clock");
+    this.lead = el("b");
+    this.rest = muted();
+    this.sentence = el("p", { id: "verdict-text" }, this.lead, this.rest);
+    this.connection = el("span", { class: "chip", id: "connection" });
+    this.lag = el("span", { class: "chip", id: "lag" });
+    this.faults = el("span", { class: "chip-group", id: "faults" });
+    this.faultsKey = "";
+    this.checks = el("button", { class: "chip", id: "checks-chip", hidden: true });
+    /** @type {() => void} */
+    this.onChecks = () => {};
+    this.announced = "";
+    this.announcedAt = -ANNOUNCE_EVERY_MS;
+  }
+
+  connectedCallback() {
+    this.append(
+      el("div", { class: "verdict" }, this.mark, this.sentence),
+      el("div", { class: "chips" }, this.checks, this.faults, this.connection, this.lag),
+    );
+    this.checks.addEventListener("click", () => this.onChecks());
+  }
+
+  /**
+   * @param {Store} store
+   * @param {number} now ms
+   */
+  draw(store, now) {
+    const state = store.shownState;
+    const verdict = state?.verdict;
+    const level = verdict?.text && Object.keys(state?.nodes ?? {}).length > 0
+      ? verdict.level : "wait";
+    const text = visible(verdict?.text || waitingText(store), 600);
+    this.#drawSentence(text, level, state?.leader ?? null);
+    this.#drawConnection(store, now);
+    this.#drawFaults(state);
+    this.#drawChecks(store);
+    drawViolations(state);
+    this.#announce(store, text, now);
+  }
+
+  /**
+   * @param {string} text
+   * @param {string} level
+   * @param {string|null} leader
+   */
+  #drawSentence(text, level, leader) {
+    const cut = text.indexOf(" · ");
+    setText(this.lead, cut < 0 ? text : text.slice(0, cut));
+    setText(this.rest, cut < 0 ? "" : text.slice(cut));
+    setAttribute(this.sentence, "data-level", level);
+    setAttribute(this.sentence, "data-leader", leader === null ? null : visible(leader));
+    const known = Object.hasOwn(LEVEL_ICONS, level) ? level : "wait";
+    setAttribute(this.mark, "class", `icon level level-${known}`);
+    setIcon(this.mark, LEVEL_ICONS[known] ?? "clock");
+  }
+
+  /**
+   * @param {Store} store
+   * @param {number} now
+   */
+  #drawConnection(store, now) {
+    const live = store.phase.name === "live";
+    const rate = grouped(store.rate.perSecond(now));
+    const words = { connecting: "connecting…", lost: "DISCONNECTED", refused: "STOPPED", live: "",
+      file: "FILE" };
+    const paused = store.paused ? "PAUSED" : "LIVE";
+    setText(this.connection, live ? `${paused} ${rate} ev/s` : words[store.phase.name]);
+    setAttribute(this.connection, "data-phase", store.paused && live ? "paused" : store.phase.name);
+    setText(this.lag, live && store.lag >= 0 ? `lag ${grouped(store.lag)} ms` : "lag –");
+  }
+
+  /** @param {Store} store */
+  #drawChecks(store) {
+    const checks = store.state?.checks ?? [];
+    const summary = summaryOfChecks(checks);
+    this.checks.hidden = checks.length === 0;
+    setText(this.checks, `checks: ${summary}`);
+    const look = /violated/.test(summary) ? "chip-bad" : /unknown/.test(summary) ? "chip-warn"
+      : "chip-ok";
+    setAttribute(this.checks, "class", `chip ${look}`);
+  }
+
+  /** @param {ClusterState|null} state */
+  #drawFaults(state) {
+    const faults = state?.faults ?? [];
+    const key = JSON.stringify(faults);
+    if (key === this.faultsKey) return;
+    this.faultsKey = key;
+    const shown = faults.slice(0, FAULTS_SHOWN).map((fault) => {
+      const words = fault.text || [fault.kind, ...(fault.nodes ?? [])].join(" ");
+      return el("span", { class: "chip chip-warn" }, icon("bolt"), bdi(words, 48));
+    });
+    const more = faults.length - shown.length;
+    const words = `${more} more ${more > 1 ? "faults" : "fault"}`;
+    const rest = more > 0 ? el("span", { class: "chip chip-warn" }, words) : "";
+    this.faults.replaceChildren(...shown, rest);
+  }
+
+  /**
+   * Tells a screen reader what changed, at most once a second, and not every commit.
+   * @param {Store} store
+   * @param {string} text
+   * @param {number} now
+   */
+  #announce(store, text, now) {
+    const parts = text.split(" · ").filter((part) => !part.includes("committed"));
+    const broken = store.phase.name === "lost" ? "disconnected from vizor" : "";
+    const rules = (store.shownState?.violations ?? []).map((rule) => visible(rule.text, 200));
+    const news = [broken, ...parts, ...rules].filter(Boolean).join(" · ");
+    if (news === this.announced || now - this.announcedAt < ANNOUNCE_EVERY_MS) return;
+    this.announced = news;
+    this.announcedAt = now;
+    setText(byId("announcer"), news);
+  }
+}
+
+/** @param {Store} store */
+function waitingText(store) {
+  if (store.phase.name === "live") return "No node has reported yet";
+  return store.phase.name === "refused" ? "Incompatible vizor version" : "Waiting for vizor";
+}
+
+let violationsKey = "";
+
+/** @param {ClusterState|null} state */
+function drawViolations(state) {
+  const violations = state?.violations ?? [];
+  const key = JSON.stringify(violations);
+  if (key === violationsKey) return;
+  violationsKey = key;
+  const list = byId("violations");
+  const lines = violations.slice(0, VIOLATIONS_SHOWN).map((violation) =>
+    el("li", {}, icon("cross"), el("b", {}, "invariant violated: ", bdi(violation.rule, 80)), " ",
+      bdi(violation.text, 400)));
+  const more = violations.length - lines.length;
+  if (more > 0) lines.push(el("li", {}, `and ${grouped(more)} more`));
+  list.replaceChildren(...lines);
+  list.hidden = violations.length === 0;
+}
+
+// ---- checks ----
+
+/** Raft's properties, as vizor's checker sees them: a word, a mark, a count, and the evidence. */
+export class ChecksView extends HTMLElement {
+  constructor() {
+    super();
+    this.key = "";
+    this.summary = muted();
+    this.list = el("ul", { class: "checks" });
+    this.copy = el("button", { class: "small" }, "Copy report");
+    this.report = "";
+  }
+
+  connectedCallback() {
+    this.copy.addEventListener("click", () => void copyText(this.report, this.copy));
+    const tail = el("span", { class: "tail" }, this.copy);
+    this.append(panelHead("Safety checks", this.summary, tail), this.list);
+  }
+
+  /** @param {Store} store */
+  draw(store) {
+    const checks = (store.state?.checks ?? []).slice(0, CHECKS_MAX);
+    const key = JSON.stringify(checks);
+    if (key === this.key) return;
+    this.key = key;
+    this.report = reportOf(checks, store);
+    setText(this.summary, checks.length === 0 ? "" : summaryOfChecks(checks));
+    setAttribute(this, "class", checks.length === 0 ? "without" : null);
+    this.list.replaceChildren(...(checks.length === 0
+      ? [el("li", { class: "muted" }, "No events to check Raft’s invariants against.")]
+      : checks.map(drawCheck)));
+  }
+}
+
+/** @param {Check} check */
+function drawCheck(check) {
+  const word = wordOf(check);
+  const witnesses = (check.evidence ?? []).slice(0, WITNESSES_MAX);
+  const upto = check.upto ? `, up to event ${grouped(check.upto)}` : "";
+  return el("li", { class: `check is-${word}` }, icon(CHECK_ICONS[word] ?? "question"),
+    el("div", {}, el("b", {}, bdi(check.title || check.name, 80)), " ",
+      el("span", { class: word === "holds" ? "unseen" : "word-mark" }, word),
+      el("span", { class: "more muted" }, ` ${word} · checked ` +
+        `${grouped(check.count)} times${upto}`),
+      check.missing ? el("p", { class: "missing" }, "missing: ", bdi(check.missing, 300)) : null,
+      witnesses.length === 0 ? null : el("p", { class: "witnesses" }, "evidence: ",
+        ...witnesses.map((id) =>
+          el("button", { class: "small", "data-id": String(id) }, bdi(id, 60))))),
+    el("span", { class: "count muted" }, grouped(check.count)));
+}
+
+/**
+ * @param {Check[]} checks
+ * @param {Store} store
+ */
+function reportOf(checks, store) {
+  const lines = checks.map((check) => [`${wordOf(check)}: ${check.title || check.name}`,
+    `checked ${check.count} times`, check.missing ? `missing: ${check.missing}` : "",
+    check.evidence?.length ? `evidence: ${check.evidence.join(", ")}` : ""]
+    .filter(Boolean).join("; "));
+  return [`graftd vizor, recording ${store.run}`, store.state?.verdict.text ?? "", ...lines,
+    location.href].join("\n");
+}
+
+/** @param {Check[]} checks */
+function summaryOfChecks(checks) {
+  const count = { holds: 0, violated: 0, unknown: 0 };
+  for (const check of checks) count[/** @type {"holds"} */ (wordOf(check))] += 1;
+  return [[count.violated, "violated"], [count.holds, "hold"], [count.unknown, "unknown"]]
+    .filter(([number]) => number).map((part) => part.join(" ")).join(" · ");
+}
+
+/**
+ * What is neither is unknown, whatever it is called.
+ * @param {Check} check
+ */
+function wordOf({ verdict }) {
+  return Object.hasOwn(CHECK_ICONS, verdict) ? verdict : "unknown";
+}

@@ -1,0 +1,40 @@
+// By "?": the keys and the filter's words.
+
+import { dialogOf, el, toggleDialog } from "../core/dom.js";
+import { BINDINGS, printed } from "../core/shortcuts.js";
+
+const FILTERS = `node:n2,n3|events from these nodes
+type:vote,role|by type; msg means msg.send, msg.recv, …
+mod:raft  msg:AppendEntries|by module or message kind; append* matches a prefix
+T3  term>=3  idx:15  n<1000|by term, log index or event number
+lvl>=warn|trace, debug, info, warn, error
+key:k1|events for this key
+word  "two words"|in the event text, ignoring case
+hb  late  gap  inferred|heartbeats and stats; late, lost or inferred events
+-hb  -node:n1|a minus excludes matches`;
+
+/** The keys and the filter's words. */
+export class HelpView extends HTMLElement {
+  constructor() {
+    super();
+    this.dialog = dialogOf("Shortcuts",
+      el("dl", {}, ...BINDINGS.flatMap((binding) => [
+        el("dt", {}, ...binding.keys.map((key) => el("kbd", {}, printed(key)))),
+        el("dd", {}, binding.text)])),
+      el("h2", {}, "Filter"),
+      el("dl", {}, ...FILTERS.split("\n").flatMap((line) => {
+        const [words, text] = line.split("|");
+        return [el("dt", {}, el("code", {}, words)), el("dd", {}, text)];
+      })),
+      el("p", {}, "Color and number show the term; shape and label show the role. " +
+        "A red row marks lost or collapsed events."));
+  }
+
+  connectedCallback() {
+    this.append(this.dialog);
+  }
+
+  toggle() {
+    toggleDialog(this.dialog);
+  }
+}

@@ -1,0 +1,299 @@
+// The picture of an incident: time goes down, each node has its lane, the thick line leads. Rows
+// keep their order and not their scale, as in the plan of a train journey.
+
+import { el, iconPath, svg } from "../core/dom.js";
+import { termColour } from "../core/roles.js";
+import { visible } from "../core/sanitize.js";
+
+/** More members than these do not have a lane each: who only follows shares one. */
+export const LANES_MAX = 9;
+const DOTTED = "1 6";
+const LABEL_MAX = 12;
+const LETTER_PX = 7;
+const NAMES_PX = 20;
+/** Half a turn is hard to read, an eighth is not. */
+const TURNED = Math.SQRT1_2;
+
+/** @typedef {import("../core/timeline.js").Incident} Incident */
+/** @typedef {import("../core/timeline.js").MemberState} MemberState */
+/** @typedef {import("../core/timeline.js").Row} Row */
+/**
+ * @typedef {object} Lanes
+ * @property {number[]} members whose lane it is; -1: of all others
+ * @property {string[]} labels
+ * @property {number} gap px
+ * @property {number} first px, of the first lane's middle
+ * @property {number} width px
+ * @property {number} top px: room for the names
+ * @property {boolean} turned
+ */
+
+/** @param {MemberState|undefined} state */
+const isLeading = (state) => state?.role === "leader";
+
+/** @param {string} [letter] */
+function kindOf(letter = "") {
+  return /\d/.test(letter) ? "digit" : /\p{L}/u.test(letter) ? "letter" : letter;
+}
+
+/**
+ * How much the names have in common, in whole words and numbers.
+ * @param {string[][]} names their letters
+ */
+function sharedBy(names) {
+  const [one = []] = names;
+  let count = 0;
+  while (count < one.length && names.every((name) => name[count] === one[count])) count += 1;
+  const isWithin = (/** @type {string[]} */ name) =>
+    kindOf(name[count - 1]) === kindOf(name[count]);
+  while (count > 0 && names.some(isWithin)) count -= 1;
+  return count;
+}
+
+/**
+ * What all names share says nothing: etcd-a.eu and etcd-b.eu are a and b.
+ * @param {string[]} names
+ */
+export function shortened(names) {
+  if (names.length < 2) return names;
+  const letters = names.map((name) => [...name]);
+  const first = sharedBy(letters);
+  const rest = letters.map((name) => name.slice(first));
+  const last = sharedBy(rest.map((name) => [...name].reverse()));
+  const short = rest.map((name) => name.slice(0, name.length - last).join(""));
+  return short.includes("") ? names : short;
+}
+
+/**
+ * Who belonged to the cluster then: the others joined later, or were removed before.
+ * @param {Pick<Incident, "before"|"steps">} incident
+ * @param {string[]} members
+ */
+function presentIn({ before, steps }, members) {
+  const known = [before, ...steps.map((row) => row.states)];
+  return members.map((_, at) => at).filter((at) =>
+    steps.some((row) => row.member === members[at]) ||
+    known.some((states) => states[at]?.role !== "absent"));
+}
+
+/**
+ * Who has a lane: with many members, those of whom there is something to see.
+ * @param {Incident} incident
+ * @param {string[]} members
+ */
+function laned(incident, members) {
+  const { before, steps } = incident;
+  const all = presentIn(incident, members);
+  if (all.length <= LANES_MAX) return all;
+  const known = [before, ...steps.map((row) => row.states)];
+  const seen = all.filter((at) => steps.some((row) => row.member === members[at]) ||
+    known.some((states) => !["follower", "learner"].includes(states[at]?.role ?? "") ||
+      states[at]?.partitioned || states[at]?.paused));
+  return [...seen.slice(0, LANES_MAX - 1), -1];
+}
+
+/**
+ * @param {Incident} incident
+ * @param {string[]} names of the members
+ * @param {boolean} narrow
+ * @returns {Lanes}
+ */
+export function lanesOf(incident, names, narrow) {
+  const members = laned(incident, names);
+  const count = members.length;
+  const gap = count <= 3 ? (narrow ? 28 : 44) : count <= 5 ? (narrow ? 21 : 32) : narrow ? 13 : 23;
+  const fits = (/** @type {string} */ text) => text.length * LETTER_PX <= gap;
+  const short = names.every(fits) ? names : shortened(names);
+  const labels = members.map((at) => at < 0 ? `+${presentIn(incident, names).length - count + 1}`
+    : visible(short[at], LABEL_MAX));
+  const turned = !labels.every(fits);
+  const longest = Math.max(...labels.map((label) => label.length)) * LETTER_PX * TURNED;
+  return { members, labels, gap, turned, first: Math.round(gap / 2 + 4),
+    width: gap * count + 12 + (turned ? Math.max(longest - gap / 2, 0) : 0),
+    top: NAMES_PX + (turned ? longest : 0) };
+}
+
+/**
+ * @param {number} x1
+ * @param {number} y1
+ * @param {number} y2
+ * @param {string} stroke
+ * @param {number} width
+ * @param {string|null} [dash]
+ */
+function upright(x1, y1, y2, stroke, width, dash = null) {
+  return svg("line", { x1, x2: x1, y1, y2, stroke, "stroke-width": width,
+    "stroke-dasharray": dash, "stroke-linecap": dash === DOTTED ? "round" : null });
+}
+
+/**
+ * A member's lane while it is one thing.
+ * @param {number} x
+ * @param {number} from
+ * @param {number} to
+ * @param {MemberState} [state]
+ */
+function lane(x, from, to, state = { role: "absent" }) {
+  const { role, term = 0, partitioned, paused } = state;
+  const group = svg("g", { class: `t${termColour(term)}` });
+  if (to <= from || role === "absent") return group;
+  if (partitioned) {
+    group.append(...[-10, 10].map((side) =>
+      upright(x + side, from, to, "var(--bad)", 1.5, "1.5 4")));
+  }
+  if (role === "down" || role === "unknown") {
+    group.append(upright(x, from + 6, to, "var(--edge)", 2, role === "down" ? DOTTED : "6 6"));
+    return group;
+  }
+  const wide = isLeading(state) ? 10 : paused ? 10 : 4;
+  group.append(upright(x, from, to, isLeading(state) ? "var(--text)" : "var(--edge)", wide + 2),
+    upright(x, from, to, "var(--card)", wide),
+    upright(x, from, to, "var(--fill, var(--edge))", wide,
+      role === "candidate" ? "6 4" : paused ? "4 4" : null));
+  return group;
+}
+
+/**
+ * @param {number} r
+ * @param {string} fill
+ * @param {string} stroke
+ * @param {string|null} [dash]
+ */
+function round(r, fill, stroke, dash = null) {
+  return svg("circle", { r, fill, stroke, "stroke-width": 2, "stroke-dasharray": dash });
+}
+
+/**
+ * An icon of 16 × 16, its middle here.
+ * @param {string} name
+ * @param {number} size px
+ * @param {string} stroke
+ * @param {string} [fill]
+ */
+function sign(name, size, stroke, fill = "none") {
+  return svg("path", { d: iconPath(name), fill, stroke, "stroke-width": 1.8,
+    "stroke-linecap": "round", "stroke-linejoin": "round",
+    transform: `scale(${size / 16}) translate(-8 -8)` });
+}
+
+/** @param {Row} row */
+function stationOf({ icon: mark, likely }) {
+  const [card, text, bad] = ["var(--card)", "var(--text)", "var(--bad)"];
+  const guess = likely ? "4 2.5" : null;
+  switch (mark) {
+    case "elected":
+      return [round(13, "var(--fill, var(--card))", text, guess),
+        sign("crown", 15, "var(--ink)", "var(--ink)")];
+    case "stop": return [round(11, card, bad, guess), sign("cross", 11, bad)];
+    case "cut":
+      return [svg("path", { d: "M-13 0H13", stroke: card, "stroke-width": 9 }),
+        svg("path", { d: "M-12-3.5H12M-12 3.5H12", stroke: bad, "stroke-width": 2.2,
+          "stroke-linecap": "round", "stroke-dasharray": guess })];
+    case "ask": return [round(8, card, text, "3.2 2.4")];
+    case "slow": return [round(10, card, bad, guess), sign("clock", 15, bad)];
+    case "write":
+      return [svg("rect", { x: -6, y: -6, width: 12, height: 12, rx: 2.5, fill: card, stroke: text,
+        "stroke-width": 1.8, "stroke-dasharray": "3 2" })];
+    default: return [round(mark === "back" ? 8 : 6, card, text, guess)];
+  }
+}
+
+/**
+ * Who answered, and how: a bow for each, or one line when there are many.
+ * @param {number} from
+ * @param {[number, boolean][]} answers where, and whether with yes
+ * @param {number} y
+ */
+function votes(from, answers, y) {
+  const line = (/** @type {string} */ d) => [["var(--card)", 5], ["var(--text)", 1.7]]
+    .map(([stroke, width]) => svg("path", { d, fill: "none", stroke, "stroke-width": width }));
+  const at = (/** @type {number} */ x, /** @type {SVGElement[]} */ ...parts) =>
+    svg("g", { transform: `translate(${x} ${y})` }, ...parts);
+  if (answers.length > 2) {
+    const all = [from, ...answers.map(([x]) => x)];
+    return [...line(`M${Math.min(...all)} ${y}H${Math.max(...all)}`), ...answers.map(([x, yes]) =>
+      at(x, yes ? round(4, "var(--text)", "var(--card)") : round(4, "var(--card)", "var(--bad)")))];
+  }
+  return answers.flatMap(([x, yes]) => {
+    const colour = yes ? "var(--text)" : "var(--bad)";
+    const end = x - Math.sign(x - from) * 8;
+    return [...line(`M${from} ${y}Q${(from + x) / 2} ${y - 17} ${end} ${y - 3}`),
+      at(x, round(8, "var(--card)", colour), sign(yes ? "check" : "cross", 9, colour))];
+  });
+}
+
+/**
+ * @param {SVGSVGElement} picture
+ * @param {Lanes} lanes
+ * @param {Incident} incident
+ * @param {string[]} names of the members
+ * @param {number[]} ys where the rows are
+ * @param {number} end px
+ */
+export function drawTrip(picture, lanes, { before, steps }, names, ys, end) {
+  const { members, labels, gap, first, width, top, turned } = lanes;
+  const places = members.map((_, at) => first + at * gap);
+  const placeOf = (/** @type {string} */ name) => {
+    const at = members.indexOf(names.indexOf(name));
+    return places[at < 0 ? members.length - 1 : at] ?? 0;
+  };
+  const others = presentIn({ before, steps }, names).find((at) => !members.includes(at)) ?? -1;
+  const y = (/** @type {number} */ row) => ys[row] ?? end;
+  const grounds = steps.flatMap(({ writes_unavailable }, at) => writes_unavailable ? [svg("rect",
+    { x: 0, y: y(at), width: gap * members.length + 12, height: Math.max(y(at + 1) - y(at), 0),
+      fill: "var(--panel)" })] : []);
+  const texts = places.map((x, at) => svg("text", turned
+    ? { transform: `translate(${x - 2} ${top - 7}) rotate(-45)` }
+    : { x, y: top - 8, "text-anchor": "middle" }, labels[at]));
+  const states = [before, ...steps.map((row) => row.states)];
+  const lines = places.flatMap((x, at) => states.map((state, row) =>
+    lane(x, row > 0 ? y(row - 1) : top, y(row), state[members[at] ?? -1] ?? state[others])));
+  const asked = steps.flatMap((row, at) => votes(placeOf(row.member),
+    (row.votes ?? []).map(([name, yes]) => [placeOf(name), yes]), y(at)));
+  const stations = steps.map((row, at) => {
+    const state = row.states[names.indexOf(row.member)];
+    return state && svg("g", { transform: `translate(${placeOf(row.member)} ${y(at)})`,
+      class: `t${termColour(state.term ?? 0)}` }, ...stationOf(row));
+  });
+  for (const [name, value] of Object.entries({ width, height: end })) {
+    picture.style.setProperty(name, `${value}px`);
+  }
+  picture.replaceChildren(...grounds, ...texts, ...lines, ...asked,
+    ...stations.map((one) => one ?? ""));
+}
+
+/**
+ * An incident as small as a letter: who led, and in which term.
+ * @param {Incident} incident
+ * @param {string[]} names
+ */
+export function thumbnail(incident, names) {
+  const members = laned(incident, names);
+  const states = [incident.before, ...incident.steps.map((row) => row.states)];
+  const [gap, high] = [members.length > 3 ? 24 / (members.length - 1) : 10, 34 / states.length];
+  const lines = members.flatMap((member, at) => states.map((state, row) => {
+    const { role, term = 0 } = state[member] ?? { role: "follower" };
+    if (role === "down" || role === "absent") return "";
+    const line = upright(3 + at * gap, 1 + row * high, 1 + (row + 1) * high,
+      "var(--fill, var(--edge))", (role === "leader" ? 6 : 2.4) * (members.length > 5 ? 0.5 : 1));
+    return svg("g", { class: `t${termColour(term)}` }, line);
+  }));
+  return svg("svg", { class: "mini", viewBox: "0 0 30 36", "aria-hidden": "true" }, ...lines);
+}
+
+/** What each look of a lane means: where it is explained. */
+const LEGEND = /** @type {const} */ ([
+  ["follower", 2, "", "A line is a node", "Time runs downward."],
+  ["leader", 3, "", "Thick: the leader", "The others are followers."],
+  ["leader", 4, "", "The color is the term", "Each election starts a new term."],
+  ["follower", 3, "ask", "Dashed: a candidate", "It needs a quorum of votes."],
+  ["down", 0, "", "Dotted: node is down", "The others continue."],
+]);
+
+export function legend() {
+  return el("ul", { class: "reading" }, ...LEGEND.map(([role, term, mark, title, text]) =>
+    el("li", {}, svg("svg", { "aria-hidden": "true" }, lane(16, 0, 52, { role, term }),
+      mark && svg("g", { transform: "translate(16 26)" },
+        ...stationOf({ icon: mark, at: 0, member: "", text: [], states: [] }))),
+    el("span", {}, el("b", {}, title), el("small", {}, text)))));
+}

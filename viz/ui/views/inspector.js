@@ -1,0 +1,142 @@
+// An event in full: the one at the cursor beside the other views, the open one within the table.
+
+import { effectsOf, idOf } from "../core/causes.js";
+import { bdi, el, icon, setText } from "../core/dom.js";
+import { roomOf } from "../core/paint.js";
+import { jsonOf, visible, visibleBlock } from "../core/sanitize.js";
+import { keysOf, paperOf } from "../core/schema.js";
+import { timeOfDay } from "../core/time.js";
+
+const CHAIN_SHOWN = 12;
+const KEYS_SHOWN = 8;
+const FIELDS_MAX = 6000;
+const JSON_MAX = 20_000;
+const LINE_PX = 17;
+const FRAME_PX = 40;
+const LINES_MAX = 16;
+
+/** @typedef {import("../core/store.js").Store} Store */
+/** @typedef {import("../core/types.js").ClusterEvent} ClusterEvent */
+
+/** What it says, why it happened, what it led to, all of its fields. */
+export class InspectorView extends HTMLElement {
+  constructor() {
+    super();
+    this.key = "";
+    this.sentence = el("b");
+    this.meta = el("p", { class: "muted small-text" });
+    this.why = el("ol", { class: "chain" });
+    this.effects = el("ul", { class: "chain" });
+    this.keys = el("p");
+    this.code = el("pre", { tabindex: 0, "aria-label": "event fields" });
+    this.body = el("div", {},
+      el("p", {}, this.sentence), this.meta, this.keys, el("h3", {}, "Causes"), this.why,
+      el("h3", {}, "Effects"), this.effects, el("h3", {}, "All fields"), this.code);
+    this.hint = el("p", { class: "muted" }, "Showing the latest event. ",
+      "Select an event, arrow or cell to pause there.");
+  }
+
+  connectedCallback() {
+    this.append(el("h2", {}, "Event at the cursor"), this.hint, this.body);
+  }
+
+  /** @param {Store} store */
+  draw(store) {
+    if (roomOf(this).width === 0) return;
+    const chosen = store.selected >= 0;
+    this.hint.hidden = chosen;
+    const n = chosen ? store.selected : -1;
+    this.body.hidden = !chosen;
+    const event = store.payloads.peek(n);
+    const key = `${n} ${event ? 1 : 0} ${store.journal.first} ${chosen ? store.chain.length : 0}`;
+    if (!chosen || key === this.key) return;
+    this.key = key;
+    const row = store.journal.row(n);
+    setText(this.sentence, visible(row?.text ?? "", 300));
+    setText(this.meta, [event ? visible(idOf(event), 60) : "",
+      timeOfDay(row?.time ?? NaN), visible(row?.type ?? "", 30), visible(row?.place ?? "", 40),
+      paperOf(row?.type ?? "")].filter(Boolean).join(" · "));
+    this.keys.replaceChildren(...event ? keyButtons(event) : []);
+    const chain = store.chain.slice(1);
+    this.why.replaceChildren(...this.#items(store, chain.slice(0, CHAIN_SHOWN),
+      event?.cause && chain.length === 0 ? "its cause is not loaded"
+        : "no earlier event: a timer, a client or startup"));
+    const effects = effectsOf(store.journal, n);
+    this.effects.replaceChildren(...this.#items(store, effects.slice(0, CHAIN_SHOWN), "none"));
+    setText(this.code, event ? visibleBlock(jsonOf(event.d ?? {}), FIELDS_MAX) : "loading …");
+  }
+
+  /**
+   * @param {Store} store
+   * @param {number[]} list
+   * @param {string} nothing
+   */
+  #items(store, list, nothing) {
+    if (list.length === 0) return [el("li", { class: "muted" }, nothing)];
+    return list.map((n) => {
+      const row = store.journal.row(n);
+      return el("li", { class: `f-${row?.kind.family ?? "node"}` },
+        el("button", { class: "plain", "data-n": n },
+          icon(row?.kind.icon ?? "dot"), bdi(row?.text ?? "", 120)));
+    });
+  }
+}
+
+/**
+ * Leads to the keys that it speaks of.
+ * @param {ClusterEvent} event
+ */
+function keyButtons(event) {
+  return [...new Set(keysOf(event))].slice(0, KEYS_SHOWN).map((key) => {
+    const button = el("button", { class: "small" }, bdi(key, 40));
+    // Not through el(): a key may be any text, and an attribute takes any.
+    button.dataset["key"] = key;
+    return button;
+  });
+}
+
+/** The open event of the table: everything it carries, as text. */
+export class Details {
+  /** @param {() => void} onCopy */
+  constructor(onCopy) {
+    this.title = el("b");
+    this.code = el("pre", { tabindex: 0, "aria-label": "the event as JSON" });
+    const copy = el("button", {}, "Copy JSON");
+    copy.addEventListener("click", onCopy);
+    this.element = el("div", { class: "open", role: "row", hidden: true },
+      el("div", { role: "gridcell" },
+        el("div", { class: "open-head" }, this.title, copy), this.code));
+    this.n = -1;
+    this.height = 0;
+  }
+
+  hide() {
+    this.element.hidden = true;
+    this.n = -1;
+    this.height = 0;
+  }
+
+  /**
+   * @param {number} n
+   * @param {ClusterEvent|undefined} event
+   */
+  show(n, event) {
+    const key = event ? n : -n - 2;
+    if (this.n === key) return;
+    this.n = key;
+    const text = event ? visibleBlock(jsonOf(event), JSON_MAX) : "loading …";
+    const id = event ? ` · ${event.type} · ${idOf(event)}` : "";
+    setText(this.title, visible(`event ${n}${id}`, 80));
+    setText(this.code, text);
+    const lines = Math.min(text.split("\n").length, LINES_MAX);
+    this.height = lines * LINE_PX + FRAME_PX;
+    this.element.style.height = `${this.height}px`;
+    this.element.hidden = false;
+    this.code.scrollTop = 0;
+  }
+
+  /** @param {number} y */
+  put(y) {
+    this.element.style.transform = `translateY(${y}px)`;
+  }
+}

@@ -1,0 +1,299 @@
+// The logs of the nodes: index by index side by side, and as one tree with what parted from it.
+
+import {
+  bdi, el, icon, muted, panelHead, scrollBox, setAttribute, setText, smallButton,
+} from "../core/dom.js";
+import { roomOf } from "../core/paint.js";
+import { nodeNames, roleWord, termColour } from "../core/roles.js";
+import { visible } from "../core/sanitize.js";
+import { clamp, grouped } from "../core/time.js";
+import { forksOf } from "../core/tree.js";
+import { NODES_SHOWN } from "./cluster.js";
+import { eventsOfTerms } from "../core/search.js";
+
+const NAME_PX = 104;
+const CELL_PX = 34;
+const COLUMNS_MAX = 40;
+const FORK_NAME_PX = 130;
+const FORK_CELL_PX = 37;
+
+/** @typedef {import("../core/store.js").Store} Store */
+/** @typedef {import("../core/tree.js").Entry} Entry */
+/** @typedef {import("../core/tree.js").Branch} Branch */
+/** @typedef {import("../core/model.js").NodeModel} NodeModel */
+
+/** Number and colour are the term, a solid edge is committed. */
+export class GridView extends HTMLElement {
+  constructor() {
+    super();
+    this.key = "";
+    /** @type {LogRow[]} */
+    this.rows = [];
+    /** @type {HTMLElement[]} */
+    this.heads = [];
+    this.first = 1;
+    /** @type {number|null} */
+    this.chosen = null;
+    this.table = el("table", { class: "log", "aria-label": "Raft log of each node" });
+    this.where = muted();
+    /** @type {() => void} */
+    this.onMove = () => {};
+    this.columns = 0;
+  }
+
+  connectedCallback() {
+    const go = (/** @type {number|null} */ first) => {
+      this.chosen = first;
+      this.onMove();
+    };
+    const page = () => Math.max(this.columns - 2, 1);
+    this.append(
+      panelHead("Replicated log", this.where, el("span", { class: "tail" },
+        smallButton("‹", "earlier indexes", () => go(Math.max(this.first - page(), 1))),
+        smallButton("auto", "auto: follow the active indexes", () => go(null)),
+        smallButton("›", "later indexes", () => go(this.first + page())))),
+      scrollBox("log-box", "logs", this.table),
+      el("p", { class: "note key" },
+        el("span", {}, "number and color: term"),
+        el("span", {}, el("i", { class: "k-solid" }), "committed"),
+        el("span", {}, el("i", { class: "k-dashed" }), "uncommitted"),
+        el("span", {}, el("i", { class: "k-other" }), "conflicts with leader"),
+        el("span", {}, el("i", { class: "k-match" }), "match"),
+        el("span", {}, el("i", { class: "k-next" }), "next")));
+  }
+
+  /** @param {Store} store */
+  draw(store) {
+    const { width } = roomOf(this);
+    if (width === 0) return;
+    const { model } = store;
+    const state = store.shownState;
+    const names = nodeNames(state).filter((name) => model.nodes.has(name)).slice(0, NODES_SHOWN);
+    const room = Math.floor((width - NAME_PX - 24) / CELL_PX);
+    this.columns = clamp(room, 4, COLUMNS_MAX);
+    this.#place(names, this.columns);
+    const nodes = names.map((name) => model.nodes.get(name)).filter((node) => node !== undefined);
+    const span = windowOf(nodes, this.columns, this.chosen);
+    this.first = span.first;
+    this.heads.forEach((head, at) => setText(head, String(span.first + at)));
+    const highest = Math.max(...nodes.map((node) => node.last), 0);
+    const where = `${span.first} to ${Math.min(span.last, highest)} of ${grouped(highest)}`;
+    setText(this.where, store.waiting ? "loading …" : highest === 0 ? "" : where);
+    const leader = state?.leader ? model.nodes.get(state.leader) : undefined;
+    const reference = leader?.tip ? model.tree.range(leader.tip, span.first, span.last) : null;
+    let unknown = false;
+    names.forEach((name, at) => {
+      const row = this.rows[at];
+      const node = model.nodes.get(name);
+      const told = state?.nodes[name];
+      if (!row || !node || !told) return;
+      const leads = told.role === "leader" && told.alive === "up";
+      setText(row.role, name !== state?.leader && leads ? "stale leader" : roleWord(told));
+      setAttribute(row.element, "class", `is-${told.alive}${leads ? " leads" : ""}`);
+      const entries = model.tree.range(node.tip, span.first, span.last);
+      const terms = model.tree.terms.of(node, span.first, span.last);
+      const peer = leader?.peers.get(name);
+      row.cells.forEach((cell, column) => {
+        const i = span.first + column;
+        const term = entries.get(i)?.t ?? terms[column] ?? 0;
+        if (i <= node.last && term === 0) unknown = true;
+        drawCell(cell, i, node, term, entries.get(i), reference?.get(i), peer);
+      });
+    });
+    if (unknown) void store.learn("terms", eventsOfTerms);
+  }
+
+  /**
+   * @param {string[]} names
+   * @param {number} columns
+   */
+  #place(names, columns) {
+    const key = JSON.stringify([names, columns]);
+    if (key === this.key) return;
+    this.key = key;
+    this.rows = names.map((name) => new LogRow(name, columns));
+    this.heads = Array.from({ length: columns }, () => el("th", { scope: "col" }));
+    this.table.replaceChildren(
+      el("thead", {}, el("tr", {}, el("td", { class: "corner" }), ...this.heads)),
+      el("tbody", {}, ...this.rows.map((row) => row.element)));
+  }
+}
+
+/**
+ * Which indexes to show: the end of the logs, or where they part when that is far before.
+ * @param {NodeModel[]} nodes
+ * @param {number} columns
+ * @param {number|null} chosen the first index the user wants to see
+ */
+function windowOf(nodes, columns, chosen) {
+  const last = Math.max(...nodes.map((node) => node.last), 0);
+  const commits = nodes.map((node) => node.commit);
+  const high = Math.max(...commits, 0);
+  const low = Math.min(...commits.filter((commit) => commit > 0), high);
+  let first = last + 2 - columns;
+  if (low < first) first = Math.min(first, Math.max(low - 1, high - columns + 4));
+  if (chosen !== null) first = Math.min(chosen, last);
+  first = Math.max(first, 1);
+  return { first, last: first + columns - 1 };
+}
+
+class LogRow {
+  /**
+   * @param {string} name
+   * @param {number} columns
+   */
+  constructor(name, columns) {
+    this.crown = icon("crown");
+    this.role = muted();
+    this.cells = Array.from({ length: columns }, () => el("td"));
+    this.element = el("tr", {},
+      el("th", { scope: "row" }, el("span", { class: "who" }, this.crown, bdi(name, 14)),
+        this.role), ...this.cells);
+  }
+}
+
+/**
+ * @param {HTMLElement} cell
+ * @param {number} i
+ * @param {NodeModel} node
+ * @param {number} term of the entry; 0: not known
+ * @param {Entry|undefined} entry
+ * @param {Entry|undefined} reference what the leader has there
+ * @param {import("../core/model.js").Peer|undefined} peer
+ */
+function drawCell(cell, i, node, term, entry, reference, peer) {
+  const there = i <= node.last;
+  const marks = [
+    there ? (term > 0 ? `t${termColour(term)}` : "unknown") : "",
+    there && i <= node.commit ? "committed" : there ? "appended" : "",
+    there && i <= node.applied ? "applied" : "",
+    there && entry && reference && entry.h !== reference.h ? "other" : "",
+    peer && peer.match === i && i > 0 ? "match" : "", peer && peer.next === i ? "next" : "",
+  ];
+  setText(cell, there ? String(term || "·") : "");
+  setAttribute(cell, "class", marks.filter(Boolean).join(" ") || null);
+  setAttribute(cell, "title", there ? describe(i, term, entry, i <= node.commit) : null);
+  setAttribute(cell, "data-n", there && entry ? String(entry.n) : null);
+}
+
+/**
+ * @param {number} i
+ * @param {number} term
+ * @param {Entry|undefined} entry
+ * @param {boolean} committed
+ */
+function describe(i, term, entry, committed) {
+  const state = committed ? "committed" : "uncommitted";
+  const known = term > 0 ? ` of term ${term}` : "";
+  // With trace core the nodes do not tell it.
+  if (!entry) return `entry ${i}${known}, ${state}; its content was not reported`;
+  return `${titleOf(entry)}; ${state}`;
+}
+
+/** @param {Entry} entry */
+function titleOf({ i, t, op, key, val, vlen }) {
+  const text = key === "" ? op || "entry" : `${op} ${key}${vlen > 0 ? ` = ${val}` : ""}`;
+  return `entry ${i} of term ${t}: ${visible(text, 120)}`;
+}
+
+// ---- forks ----
+
+/** What is committed in the first line, what parted from it below. */
+export class ForksView extends HTMLElement {
+  constructor() {
+    super();
+    this.key = "";
+    this.where = muted();
+    this.table = el("table", { class: "log forks", "aria-label": "logs as a tree" });
+    this.stories = el("ul", { class: "stories" });
+  }
+
+  connectedCallback() {
+    this.append(panelHead("Log forks", this.where),
+      scrollBox("log-box", "log forks", this.table), this.stories);
+  }
+
+  /** @param {Store} store */
+  draw(store) {
+    const { width } = roomOf(this);
+    if (width === 0) return;
+    const key = `${store.cursorEnd} ${store.replay.tree.version} ${store.waiting} ${width}`;
+    if (key === this.key) return;
+    this.key = key;
+    const forks = forksOf(store.model, store.cursorEnd);
+    const columns = Math.max(Math.floor((width - FORK_NAME_PX - 40) / FORK_CELL_PX), 6);
+    const all = [...forks.trunk, ...forks.branches.flatMap((branch) => branch.entries)];
+    const last = Math.max(...all.map((entry) => entry.i), 0);
+    const earliest = Math.min(...forks.branches.map((branch) => branch.after), last);
+    const first = Math.max(Math.min(last - columns + 1, Math.max(earliest - 1, 1)), 1);
+    const length = Math.min(columns, last - first + 1);
+    const indexes = Array.from({ length }, (_, at) => first + at);
+    setText(this.where, last === 0 ? "no entries seen yet"
+      : `${grouped(forks.trunk.length)} committed entries, ${forks.branches.length} branches`);
+    const shown = forks.branches.filter((branch) => branch.entries.some((one) =>
+      one.i >= first && one.i <= first + columns));
+    this.table.replaceChildren(
+      el("thead", {}, el("tr", {}, el("td", { class: "corner" }),
+        ...indexes.map((i) => el("th", { scope: "col" }, i)))),
+      el("tbody", {}, line("committed", forks.trunk, indexes, true),
+        ...shown.map((branch) => line(branch.lost ? "lost" : "uncommitted", branch.entries,
+          indexes, false)), flagLine(forks.flags, shown, indexes)));
+    const stories = forks.branches.slice().reverse().map((branch) => story(branch, forks.trunk));
+    const none = el("li", { class: "muted" }, "All logs agree: no observed entry was lost.");
+    this.stories.replaceChildren(...(stories.length > 0 ? stories : [none]));
+  }
+}
+
+/**
+ * @param {string} name
+ * @param {Entry[]} entries
+ * @param {number[]} indexes
+ * @param {boolean} committed
+ */
+function line(name, entries, indexes, committed) {
+  const byIndex = new Map(entries.map((entry) => [entry.i, entry]));
+  const look = committed ? "committed" : name === "lost" ? "appended other" : "appended";
+  return el("tr", {}, el("th", { scope: "row" }, name), ...indexes.map((i) => {
+    const entry = byIndex.get(i);
+    if (!entry) return el("td", { class: i === (entries[0]?.i ?? 0) - 1 ? "stem" : null });
+    return el("td", { class: `t${termColour(entry.t)} ${look}`, "data-n": entry.n,
+      title: titleOf(entry) }, entry.t);
+  }));
+}
+
+/**
+ * @param {Map<number, string[]>} flags
+ * @param {Branch[]} branches
+ * @param {number[]} indexes
+ */
+function flagLine(flags, branches, indexes) {
+  const all = new Map([...flags].map(([i, names]) => [i, [...names]]));
+  for (const branch of branches) {
+    const i = branch.entries.at(-1)?.i ?? 0;
+    if (branch.nodes.length > 0) all.set(i, [...(all.get(i) ?? []), ...branch.nodes]);
+  }
+  return el("tr", { class: "flags" }, el("th", { scope: "row" }, "log ends"),
+    ...indexes.map((i) => el("td", {}, ...(all.get(i) ?? []).map((name) =>
+      el("span", {}, bdi(name, 6))))));
+}
+
+/**
+ * @param {Branch} branch
+ * @param {Entry[]} trunk
+ */
+function story(branch, trunk) {
+  const [first, last] = [branch.entries[0], branch.entries.at(-1)];
+  if (!first || !last) return el("li");
+  const range = first.i === last.i ? `Entry ${first.i}` : `Entries ${first.i} to ${last.i}`;
+  const winner = trunk.find((entry) => entry.i === first.i);
+  const keys = branch.entries.filter((one) => one.key !== "").slice(0, 4).map((one) => one.key);
+  const button = (/** @type {string} */ text, /** @type {number} */ n) =>
+    el("button", { class: "small", "data-n": n }, text);
+  return el("li", {}, el("b", {}, `${range} of term ${first.t} `,
+    branch.lost ? "lost" : "are not committed yet"),
+  ` — diverged after ${branch.after}`, keys.length > 0 ? ": " : "",
+  ...keys.flatMap((key, at) => [at > 0 ? ", " : "", bdi(key, 24)]), " ",
+  button("appended", first.n), " ", winner ? button(`replaced: term ${winner.t}`, winner.n) : null,
+  branch.nodes.length > 0 ? " still in the log of " : "",
+  ...branch.nodes.flatMap((name, at) => [at > 0 ? ", " : "", bdi(name, 24)]));
+}

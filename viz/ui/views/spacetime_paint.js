@@ -1,0 +1,220 @@
+// The strokes of the space–time diagram.
+
+import { colour, FONT, termFill, ticks } from "../core/paint.js";
+import { visible } from "../core/sanitize.js";
+import { clamp } from "../core/time.js";
+
+export const LEFT = 62;
+export const TOP = 22;
+export const BOTTOM = 22;
+/** Farther outside than any picture is wide. */
+const FAR = 9999;
+
+/** @typedef {import("../core/lanes.js").Scene} Scene */
+/** @typedef {{x: number, y: number, n: number}} Mark where an event is on the picture, px */
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {string[]} names
+ * @param {(lane: number) => number} lane
+ */
+export function paintNames(context, names, lane) {
+  context.font = `600 ${FONT}`;
+  context.fillStyle = colour("text");
+  names.forEach((name, at) => context.fillText(visible(name, 9), 8, lane(at) + 4));
+  context.font = FONT;
+}
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {number} start
+ * @param {number} span
+ * @param {(us: number, n: number) => number} axis
+ * @param {number} height
+ * @param {number} zero
+ */
+export function paintTicks(context, start, span, axis, height, zero) {
+  const digits = span < 20_000 ? 4 : span < 2e6 ? 2 : 1;
+  context.lineWidth = 1;
+  context.textAlign = "center";
+  for (const us of ticks(start - zero, start + span - zero, 6)) {
+    const x = axis(us + zero, -1);
+    context.strokeStyle = colour("line");
+    line(context, x, TOP - 6, x, height - BOTTOM + 4);
+    context.fillStyle = colour("muted");
+    context.fillText(`${(us / 1e6).toFixed(digits)} s`, x, height - 6);
+  }
+  context.textAlign = "left";
+}
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {Scene} scene
+ * @param {(us: number, n: number) => number} axis
+ * @param {number} height
+ */
+export function paintFaults(context, scene, axis, height) {
+  for (const band of scene.faults) {
+    const x1 = Math.max(axis(band.from, band.fromN), LEFT);
+    const x2 = Math.max(axis(band.to, band.toN), x1 + 2);
+    context.fillStyle = colour("bad-ground");
+    context.fillRect(x1, 2, x2 - x1, height - BOTTOM);
+    context.fillStyle = colour("bad");
+    context.fillText(visible(band.text, 60), x1 + 5, 14);
+  }
+}
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {Scene} scene
+ * @param {(us: number, n: number) => number} axis
+ * @param {(lane: number) => number} lane
+ */
+export function paintBars(context, scene, axis, lane) {
+  for (const bar of scene.bars) {
+    const [x1, x2, y] = [axis(bar.from, bar.fromN), axis(bar.to, bar.toN), lane(bar.lane)];
+    const thick = bar.role === "leader" ? 9 : bar.role.endsWith("candidate") ? 6 : 4;
+    context.fillStyle = termFill(bar.term);
+    context.globalAlpha = bar.alive ? 1 : 0.25;
+    context.fillRect(x1, y - thick / 2, Math.max(x2 - x1, 1), thick);
+    context.globalAlpha = 1;
+    if (bar.role !== "leader" || !bar.alive) continue;
+    context.strokeStyle = colour("text");
+    context.lineWidth = 1;
+    context.strokeRect(x1, y - thick / 2, Math.max(x2 - x1, 1), thick);
+  }
+}
+
+/**
+ * Many arrows are drawn as few paths: a browser without a graphics card fills those in a third of
+ * the time, if their lines are plain and no wider than a pixel.
+ * @param {CanvasRenderingContext2D} context
+ * @param {import("../core/store.js").Store} store
+ * @param {import("../core/lanes.js").Arrow[]} arrows
+ * @param {(us: number, n: number) => number} axis
+ * @param {(lane: number) => number} lane
+ * @param {Set<number>} chain the event at the cursor and its causes
+ * @returns {Mark[]}
+ */
+export function paintArrows(context, store, arrows, axis, lane, chain) {
+  // Nobody could tell heads and dashes apart where an arrow has less than two pixels.
+  const many = arrows.length * 2 > context.canvas.width;
+  /** @type {Record<string, [path: Path2D, ink: string, alpha: number]>} */
+  const paths = {};
+  /** @type {(() => void)[]} what is drawn by itself, above those */
+  const above = [];
+  /** @type {Mark[]} */
+  const marks = [];
+  for (const arrow of arrows) {
+    const [x1, y1] = [axis(arrow.sentAt, arrow.sent), lane(arrow.from)];
+    // A lost message ends on its way.
+    const part = arrow.lost ? 0.55 : 1;
+    const x2 = x1 + Math.max(axis(arrow.endAt, arrow.end) - x1, 0) * part;
+    const y2 = y1 + (lane(arrow.to) - y1) * part;
+    marks.push({ x: x1, y: y1, n: arrow.sent }, { x: x2, y: y2, n: arrow.end },
+      { x: (x1 + x2) / 2, y: (y1 + y2) / 2, n: arrow.sent });
+    const caused = chain.has(arrow.sent) && chain.has(arrow.end);
+    // All but the causes fade most, then what is yet to come, then heartbeats.
+    const faded = store.onlyCauses && !caused;
+    const alpha = faded ? 0.08 : arrow.sent >= store.cursorEnd ? 0.3 : arrow.routine ? 0.55 : 1;
+    const ink = colour(arrow.lost ? "bad" : arrow.routine ? "edge"
+      : /Vote/.test(arrow.kind) ? "warn" : "info");
+    if (many && !caused && !arrow.lost) {
+      reach((paths[ink + alpha] ??= [new Path2D(), ink, alpha])[0], x1, y1, x2, y2);
+    } else above.push(() => {
+      context.strokeStyle = context.fillStyle = ink;
+      context.globalAlpha = alpha;
+      context.lineWidth = caused ? 3 : arrow.routine ? 1 : 1.5;
+      // Short dashes take as long as all else: few long ones.
+      context.setLineDash(arrow.lost ? [2, 3] : arrow.answer ? [12, 6] : []);
+      line(context, x1, y1, x2, y2);
+      context.setLineDash([]);
+      if (arrow.lost) cross(context, x2, y2);
+      else head(context, x1, y1, x2, y2);
+    });
+  }
+  context.lineWidth = 1;
+  for (const [path, ink, alpha] of Object.values(paths)) {
+    context.strokeStyle = ink;
+    context.globalAlpha = alpha;
+    context.stroke(path);
+  }
+  above.forEach((paint) => paint());
+  return marks;
+}
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {number} x1
+ * @param {number} y1
+ * @param {number} x2
+ * @param {number} y2
+ */
+function head(context, x1, y1, x2, y2) {
+  const angle = Math.atan2(y2 - y1, x2 - x1);
+  context.beginPath();
+  context.moveTo(x2, y2);
+  context.lineTo(x2 - 7 * Math.cos(angle - 0.35), y2 - 7 * Math.sin(angle - 0.35));
+  context.lineTo(x2 - 7 * Math.cos(angle + 0.35), y2 - 7 * Math.sin(angle + 0.35));
+  context.fill();
+}
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {number} x
+ * @param {number} y
+ */
+function cross(context, x, y) {
+  context.lineWidth = 2;
+  line(context, x - 3.5, y - 3.5, x + 3.5, y + 3.5);
+  line(context, x + 3.5, y - 3.5, x - 3.5, y + 3.5);
+}
+
+/**
+ * Text on a ground of its own, so that lines behind it do not cross it out.
+ * @param {CanvasRenderingContext2D} context
+ * @param {string} text
+ * @param {number} x
+ * @param {number} y
+ */
+export function label(context, text, x, y) {
+  const ink = context.fillStyle;
+  context.globalAlpha = 0.85;
+  context.fillStyle = colour("page");
+  context.fillRect(x - 2, y - 10, context.measureText(text).width + 4, 13);
+  context.globalAlpha = 1;
+  context.fillStyle = ink;
+  context.fillText(text, x, y);
+}
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {number} x1
+ * @param {number} y1
+ * @param {number} x2
+ * @param {number} y2
+ */
+export function line(context, x1, y1, x2, y2) {
+  context.beginPath();
+  reach(context, x1, y1, x2, y2);
+  context.stroke();
+}
+
+/**
+ * Adds a line that is cut off far outside: where a clock jumped, a message lasts for hours, and a
+ * browser lays every dash of such a line, for seconds.
+ * @param {CanvasRenderingContext2D|Path2D} path
+ * @param {number} x1
+ * @param {number} y1
+ * @param {number} x2
+ * @param {number} y2
+ */
+function reach(path, x1, y1, x2, y2) {
+  const end = (/** @type {number} */ x, /** @type {number} */ y) => {
+    const near = clamp(x, -FAR, FAR);
+    return /** @type {const} */ (
+      [near, near === x ? y : y1 + ((y2 - y1) * (near - x1)) / (x2 - x1)]);
+  };
+  path.moveTo(...end(x1, y1));
+  path.lineTo(...end(x2, y2));
+}
