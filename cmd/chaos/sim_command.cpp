@@ -14,10 +14,6 @@
 #include <iostream>
 #include <stdexcept>
 
-// `graftd chaos sim`: one run of the simulator, written down for people. It is here and not in cmd/
-// because the simulator is a test that happens to be worth watching: cmd/ knows its name only, and
-// the linker brings the two together.
-
 namespace graftd {
 namespace {
 
