@@ -16,7 +16,7 @@ constexpr std::string_view a_node =
 constexpr std::string_view health = "use /livez for liveness and /readyz for readiness";
 constexpr std::string_view status_hint = "use /v1/status for this node's status";
 constexpr std::string_view leader = "use /v1/leader for the current leader";
-constexpr std::string_view members = "use /v1/members to list the members";
+constexpr std::string_view members_hint = "use /v1/members to list the members";
 constexpr std::string_view transfer = "use POST /v1/leader/transfer?to=ID";
 constexpr std::string_view metrics = "use /metrics for Prometheus metrics";
 constexpr std::string_view version_hint = "use /version";
@@ -56,7 +56,7 @@ std::vector<PathHabit> make_habits() {
         "/v1/operator/autopilot/health"}},
       {status_hint, {"/status", "/info", "/stats", "/v1/agent/self", "/v2/stats*"}},
       {leader, {"/leader", "/v1/status/leader", "/v1/sys/leader", "/v2/stats/leader"}},
-      {members,
+      {members_hint,
        {"/members*",
         "/nodes",
         "/peers",

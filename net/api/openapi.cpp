@@ -122,7 +122,7 @@ struct Parameter {
   std::string_view text;
 };
 
-constexpr std::array parameters = {
+constexpr std::array query_parameters = {
     Parameter{"timeout", "string", "request timeout, such as 500ms or 2s"},
     Parameter{"entry", "integer", "also return the term and log hash at this log index"},
     Parameter{
@@ -152,9 +152,10 @@ json::value content_of(std::string_view type) {
 }
 
 json::object parameter_of(std::string_view name, std::string_view place) {
-  const auto* found = std::find_if(
-      parameters.begin(), parameters.end(), [&](const Parameter& it) { return it.name == name; });
-  const bool is_known = found != parameters.end() && place == "query";
+  const auto* found = std::find_if(query_parameters.begin(),
+                                   query_parameters.end(),
+                                   [&](const Parameter& it) { return it.name == name; });
+  const bool is_known = found != query_parameters.end() && place == "query";
   json::object parameter = {{"name", name},
                             {"in", place},
                             {"required", place == "path"},

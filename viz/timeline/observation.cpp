@@ -43,7 +43,7 @@ constexpr std::array refusals = {
 };
 
 template <class Value, std::size_t size>
-std::optional<Value> find(const std::array<Named<Value>, size>& all, std::string_view name) {
+std::optional<Value> find_named(const std::array<Named<Value>, size>& all, std::string_view name) {
   const auto found =
       std::find_if(all.begin(), all.end(), [&](const auto& it) { return it.name == name; });
   return found == all.end() ? std::nullopt : std::optional(found->value);
@@ -51,12 +51,14 @@ std::optional<Value> find(const std::array<Named<Value>, size>& all, std::string
 
 }  // namespace
 
-std::optional<Role> role_named(std::string_view name) { return find(roles, name); }
+std::optional<Role> role_named(std::string_view name) { return find_named(roles, name); }
 
-Why reason_named(std::string_view name) { return find(role_reasons, name).value_or(Why::unknown); }
+Why reason_named(std::string_view name) {
+  return find_named(role_reasons, name).value_or(Why::unknown);
+}
 
 Refusal refusal_named(std::string_view name) {
-  return find(refusals, name).value_or(Refusal::none);
+  return find_named(refusals, name).value_or(Refusal::none);
 }
 
 }  // namespace graftd::viz::story

@@ -125,8 +125,8 @@ Text waits(const Case& it) {
     return {};  // the headline says it
   }
   constexpr std::int64_t at_once_us = 1000;
-  constexpr std::int64_t together_us = 2'000'000;  // all were ended, one after the other
-  const std::int64_t last_us = it.how.cluster.heard() == 0 ? together_us : at_once_us;
+  constexpr std::int64_t all_ended_us = 2'000'000;  // all were ended, one after the other
+  const std::int64_t last_us = it.how.cluster.heard() == 0 ? all_ended_us : at_once_us;
   if (!it.how.live && !it.episode.after && span->most_us < last_us) {
     return {};  // the record ends with it
   }
