@@ -41,4 +41,13 @@ struct Configuration {
   std::vector<Digest> voter_directories() const;
 };
 
+class ByteReader;
+class ByteWriter;
+
+// The encoding used in log entries, snapshots and messages. Malformed input fails the reader.
+void write_configuration(ByteWriter& out, const Configuration& configuration);
+Configuration read_configuration(ByteReader& in);
+void write_member(ByteWriter& out, const Member& member);
+Member read_member(ByteReader& in);
+
 }  // namespace graftd

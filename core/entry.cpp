@@ -42,4 +42,37 @@ Digest chain_after(Digest previous, Term term, std::string_view payload) {
   return digest_of(payload, {mix(previous.value) ^ term.value});
 }
 
+void write_position(ByteWriter& out, const Position& position) {
+  out.number(position.index.value);
+  out.number(position.term.value);
+  out.fixed64(position.chain.value);
+}
+
+Position read_position(ByteReader& in) {
+  Position position;
+  position.index = {in.number()};
+  position.term = {in.number()};
+  position.chain = {in.fixed64()};
+  return position;
+}
+
+Payload encode_noop_entry() { return std::string(1, static_cast<char>(noop_entry_tag)); }
+
+Payload encode_configuration_entry(const Configuration& configuration) {
+  std::string payload;
+  ByteWriter out(payload);
+  out.byte(configuration_entry_tag);
+  write_configuration(out, configuration);
+  return payload;
+}
+
+std::optional<Configuration> decode_configuration_entry(std::string_view payload) {
+  if (!holds_configuration(payload)) {
+    return std::nullopt;
+  }
+  ByteReader in(payload.substr(1));
+  Configuration configuration = read_configuration(in);
+  return in.finished() ? std::optional(std::move(configuration)) : std::nullopt;
+}
+
 }  // namespace graftd

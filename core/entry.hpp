@@ -1,10 +1,13 @@
 #pragma once
 
+#include "core/configuration.hpp"
 #include "core/types.hpp"
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -38,8 +41,8 @@ class Payload {
   std::size_t size_ = 0;
 };
 
-// One entry of the replicated log. `payload` is an encoded Command (core/kv/command.hpp): it is
-// encoded once, when proposed, and the same bytes are hashed, stored, sent and applied.
+// One entry of the replicated log. `payload` is encoded once, when it is proposed, and the same
+// bytes are hashed, stored, sent and applied.
 struct Entry {
   Index index;
   Term term;
@@ -64,5 +67,24 @@ inline std::size_t weight_of(const Entry& entry) { return entry.payload.size() +
 // 64-bit hash of some bytes (core/entry.cpp says which).
 Digest digest_of(std::string_view bytes, Digest seed = {});
 Digest chain_after(Digest previous, Term term, std::string_view payload);
+
+void write_position(ByteWriter& out, const Position& position);
+Position read_position(ByteReader& in);
+
+// Raft creates two kinds of entries itself, and the first byte of the payload identifies them. Any
+// other payload is a command of the state machine (core/kv/command.hpp), which is opaque to Raft.
+constexpr std::uint8_t noop_entry_tag = 0;
+constexpr std::uint8_t configuration_entry_tag = 3;
+
+Payload encode_noop_entry();
+Payload encode_configuration_entry(const Configuration& configuration);
+
+// Returns true if the payload is tagged as a configuration entry. Does not validate the rest.
+inline bool holds_configuration(std::string_view payload) {
+  return payload.starts_with(static_cast<char>(configuration_entry_tag));
+}
+
+// Returns nullopt if the payload is not a well-formed configuration entry.
+std::optional<Configuration> decode_configuration_entry(std::string_view payload);
 
 }  // namespace graftd

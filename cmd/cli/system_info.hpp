@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/host_port.hpp"
-#include "core/raft/effects.hpp"
+#include "core/types.hpp"
 
 #include <cstddef>
 #include <cstdint>

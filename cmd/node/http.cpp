@@ -43,7 +43,7 @@ std::string_view name_of(Trace trace) {
 }
 
 ApiFacts facts_of(const NodeOptions& options) {
-  const Options& core = options.core;
+  const ReplicaOptions& core = options.core;
   const HttpServerOptions http = http_options_of(options);
   return {.version = GRAFTD_VERSION,
           .uptime = {},

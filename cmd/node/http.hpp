@@ -2,7 +2,7 @@
 
 #include "cmd/node/options.hpp"
 #include "cmd/node/request_times.hpp"
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "net/api/responses.hpp"
 #include "net/api/routes.hpp"
 #include "net/auth/auth_context.hpp"

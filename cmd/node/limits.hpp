@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/raft/options.hpp"
+#include "core/replica/options.hpp"
 
 #include <cstdint>
 #include <span>
@@ -11,7 +11,7 @@ namespace graftd {
 // A limit of the core that a flag of `graftd node` sets.
 struct NodeLimit {
   const char* flag;  // without its dash
-  std::uint64_t Options::*member;
+  std::uint64_t ReplicaOptions::*member;
   std::uint64_t value_max;
   const char* help;
 };

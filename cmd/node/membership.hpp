@@ -3,7 +3,7 @@
 #include "cmd/node/options.hpp"
 #include "core/configuration.hpp"
 #include "core/host_port.hpp"
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/json/object.hpp>

@@ -159,7 +159,7 @@ void add_queues(MetricsText& out, const NodeFigures& figures) {
     std::uint64_t most;
   };
 
-  const Options& core = figures.options.core;
+  const ReplicaOptions& core = figures.options.core;
   const StatusReport& status = figures.status;
   const HttpServerOptions http = http_options_of(figures.options);
   const std::array items = {

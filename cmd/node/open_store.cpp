@@ -107,7 +107,7 @@ OpenedStore prepare_to_join(const NodeOptions& options,
       directory,
       LogStore::create(directory,
                        {contact.cluster, options.id, random_directory_id(), start_now()},
-                       Recovered()));
+                       RecoveredLog()));
   opened.contacts = std::move(contact.members);
   opened.join = options.join;
   opened.must_join = true;

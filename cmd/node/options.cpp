@@ -176,7 +176,7 @@ void set_join(const Words& words, NodeOptions& options) {
   }
 }
 
-void set_preset(const Words& words, Options& core) {
+void set_preset(const Words& words, ReplicaOptions& core) {
   const std::string* text = words.find("preset");
   if (text == nullptr || *text == "normal") {
     return;
@@ -215,7 +215,7 @@ std::optional<std::uint64_t> seed_count(const Environment& environment, const st
 }
 
 void set_timers(const Words& words, const Environment& environment, NodeOptions& options) {
-  Options& core = options.core;
+  ReplicaOptions& core = options.core;
   core.election_timeout =
       seed_duration(environment, "ELECTION_TIMEOUT", "ms").value_or(core.election_timeout);
   core.heartbeat_interval =
@@ -250,7 +250,7 @@ void set_timers(const Words& words, const Environment& environment, NodeOptions&
   core.broken_link_delay_max = std::min(core.broken_link_delay_max, core.election_timeout);
 }
 
-void set_limits(const Words& words, Options& core) {
+void set_limits(const Words& words, ReplicaOptions& core) {
   for (const NodeLimit& limit : node_limits()) {
     if (const std::string* text = words.find(limit.flag)) {
       core.*limit.member = parse_limit(limit, *text);

@@ -3,7 +3,7 @@
 #include "cmd/cli/arguments.hpp"
 #include "cmd/logging/log.hpp"
 #include "core/host_port.hpp"
-#include "core/raft/options.hpp"
+#include "core/replica/options.hpp"
 #include "core/types.hpp"
 
 #include <cstdint>
@@ -62,7 +62,7 @@ struct NodeOptions {
   std::string data_directory;
 
   // Election, heartbeat, trace and limits. `seed` is drawn by the caller.
-  Options core;
+  ReplicaOptions core;
   SeedSettings seed;
 
   // For the user: things that were decided for them ("no other address than loopback found").

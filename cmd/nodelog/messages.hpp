@@ -2,7 +2,7 @@
 
 #include "cmd/logging/log_line.hpp"
 #include "core/configuration.hpp"
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "core/types.hpp"
 
 #include <map>

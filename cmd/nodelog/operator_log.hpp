@@ -2,7 +2,7 @@
 
 #include "cmd/nodelog/rate_limiter.hpp"
 #include "core/event/event.hpp"
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "net/peers/network.hpp"
 
 #include <cstddef>

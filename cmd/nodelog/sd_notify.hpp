@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/raft/effects.hpp"
+#include "core/kv/request.hpp"
 #include "core/types.hpp"
 
 #include <functional>

@@ -5,6 +5,7 @@
 #include "cmd/sim/output/describe.hpp"
 #include "cmd/sim/violation.hpp"
 #include "core/raft/message.hpp"
+#include "core/replica/payloads.hpp"
 
 #include <cstdio>
 #include <utility>
@@ -24,7 +25,7 @@ Recovered grown(const Configuration& configuration) {
               .chain = {},
               .payload = encode_command(ChangeConfiguration{configuration})};
   entry.chain = chain_after({}, first, entry.payload);
-  return {.hard_state = {first, std::nullopt}, .base = {}, .entries = {entry}, .snapshot = {}};
+  return {RecoveredLog{.hard_state = {first, std::nullopt}, .base = {}, .entries = {entry}}};
 }
 
 }  // namespace
@@ -253,7 +254,9 @@ void Cluster::deliver(const Parcel& parcel) {
     return;
   }
   std::optional<Message> message = decode_message(parcel.bytes, from, to.id());
-  require(message.has_value(), "what was encoded can be decoded", [&] { return from.text; });
+  require(message && decode_payload(message->body), "what was encoded can be decoded", [&] {
+    return from.text;
+  });
   const Endpoints ends{.from = from,
                        .from_directory = parcel.from_directory,
                        .to_directory = to.disk().directory(),

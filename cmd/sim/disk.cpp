@@ -116,11 +116,11 @@ Recovered Disk::recover() {
   if (!in_log(snapshot_.position)) {
     reset(snapshot_.position);
   }
-  return {.hard_state = hard_state_,
-          .base = base_,
-          .entries = {entries_.begin(), entries_.end()},
-          .snapshot = snapshot_to_read(),
-          .starts = known_starts_};
+  return {RecoveredLog{.hard_state = hard_state_,
+                       .base = base_,
+                       .entries = {entries_.begin(), entries_.end()},
+                       .starts = known_starts_},
+          snapshot_to_read()};
 }
 
 Snapshot Disk::snapshot_to_read() const {

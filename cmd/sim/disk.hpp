@@ -2,7 +2,7 @@
 
 #include "cmd/sim/coverage.hpp"
 #include "core/kv/command.hpp"
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "core/replica/replica.hpp"
 
 #include <cstdint>

@@ -1,5 +1,7 @@
 #include "cmd/sim/forged_messages.hpp"
 
+#include "core/replica/payloads.hpp"
+
 #include <array>
 #include <limits>
 
@@ -46,12 +48,11 @@ MessageBody any_append(Chance& chance, Term near, Index last) {
 MessageBody any_part(Chance& chance, Term near, Index last) {
   InstallRequest part{.transfer = any(chance),
                       .part = any(chance),
-                      .position = {{any(chance, last.value)}, {any(chance, near.value)}, {9}},
-                      .records = {},
-                      .cells = {},
-                      .head = {}};
-  part.records.resize(chance.below(3));
-  part.cells.resize(chance.below(3));
+                      .position = {{any(chance, last.value)}, {any(chance, near.value)}, {9}}};
+  SnapshotChunk chunk;
+  chunk.records.resize(chance.below(3));
+  chunk.cells.resize(chance.below(3));
+  set_chunk(part, chunk);
   return part;
 }
 
@@ -87,7 +88,8 @@ MessageBody any_body(Chance& chance, Term near, Index last) {
       return WriteInProgress{.waited = Duration(static_cast<std::int64_t>(any(chance))),
                              .round = any(chance)};
     default:
-      return ForwardReply{.request = {{any(chance)}, any(chance)}, .outcome = Unknown{"no"}};
+      return ForwardReply{.request = {{any(chance)}, any(chance)},
+                          .data = encode_outcome(Unknown{"no"})};
   }
 }
 

@@ -60,7 +60,7 @@ Node::Node(
       chance_(chance),
       world_(world) {}
 
-void Node::start(const ClusterId& cluster, Options options) {
+void Node::start(const ClusterId& cluster, ReplicaOptions options) {
   require(running_ == nullptr, "only a server that is down is started", [&] { return id_.text; });
   ++life_;
   running_ = std::make_unique<Running>();

@@ -79,7 +79,7 @@ class Node {
   void recover(const ClusterId& cluster);
   // Bits of the disk flip, and it reads them: what is taken for whole must be.
   void try_damaged_disk(const ClusterId& cluster);
-  void start(const ClusterId& cluster, Options options);
+  void start(const ClusterId& cluster, ReplicaOptions options);
   void crash(std::string_view why);
 
   void arm(CrashPoint point) { armed_ = point; }

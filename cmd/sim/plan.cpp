@@ -11,8 +11,8 @@ std::size_t draw_voters(Chance& chance) {
   return chance.one_of(common);
 }
 
-Options draw_options(Chance& chance) {
-  Options options;
+ReplicaOptions draw_options(Chance& chance) {
+  ReplicaOptions options;
   options.election_timeout = chance.time(milliseconds(150), milliseconds(1000));
   options.heartbeat_interval = options.election_timeout / chance.number(4, 8);
   options.broken_link_delay_max = chance.time(milliseconds(1), milliseconds(100));
@@ -32,7 +32,7 @@ Options draw_options(Chance& chance) {
 
 // Some plans have no snapshots at all; in the others they come all the time or seldom.
 void draw_snapshots(Plan& plan, Chance& chance) {
-  Options& options = plan.options;
+  ReplicaOptions& options = plan.options;
   plan.pace.state_write_max = plan.pace.write_max * chance.number(1, 20);
   if (chance.happens(150'000)) {
     return;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/sim/node.hpp"
-#include "core/raft/options.hpp"
+#include "core/replica/options.hpp"
 
 #include <array>
 #include <cstdint>
@@ -79,7 +79,7 @@ struct Plan {
   std::size_t spares = 0;    // servers that may join later
   bool serves = true;        // a run in which clients get no answers proves nothing
   bool grows = false;        // begins as a cluster of one that the others join
-  Options options;
+  ReplicaOptions options;
   Pace pace;
   NetworkPlan network;
   // Per million ends and starts of a server: a peer notices at once that a connection broke or

@@ -15,10 +15,6 @@ namespace {
 
 using Kind = CommandKind;
 
-// Of a member, in one byte.
-constexpr std::uint8_t promote_flag = 1;
-constexpr std::uint8_t since_flag = 2;
-
 void write_kind(ByteWriter& out, Kind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
 
 Put read_put(ByteReader& in) {
@@ -148,53 +144,6 @@ std::optional<Command> read_command(ByteReader& in) {
 
 }  // namespace
 
-void write_configuration(ByteWriter& out, const Configuration& configuration) {
-  out.number(configuration.members.size());
-  for (const auto& [id, member] : configuration.members) {
-    out.text(id.text);
-    write_member(out, member);
-  }
-}
-
-Configuration read_configuration(ByteReader& in) {
-  Configuration configuration;
-  const std::uint64_t members = in.count(5);
-  for (std::uint64_t i = 0; i < members; ++i) {
-    NodeId id{std::string(in.text())};
-    configuration.members[id] = read_member(in);
-  }
-  return configuration;
-}
-
-void write_member(ByteWriter& out, const Member& member) {
-  out.boolean(member.role == MemberRole::voter);
-  const bool has_since = member.since != Incarnation{};
-  out.byte((member.promote ? promote_flag : 0) | (has_since ? since_flag : 0));
-  out.text(member.raft_address);
-  out.text(member.http_address);
-  out.number(member.directory.value);
-  if (has_since) {
-    out.number(member.since.value);
-  }
-}
-
-Member read_member(ByteReader& in) {
-  Member member;
-  member.role = in.boolean() ? MemberRole::voter : MemberRole::learner;
-  const std::uint8_t flags = in.byte();
-  member.promote = (flags & promote_flag) != 0;
-  member.raft_address = in.text();
-  member.http_address = in.text();
-  member.directory = {in.number()};
-  if ((flags & since_flag) != 0) {
-    member.since = {in.number()};
-  }
-  if ((flags & ~(promote_flag | since_flag)) != 0) {
-    in.fail();
-  }
-  return member;
-}
-
 Revision bumped_revision(Revision revision, const BumpRevision& bump) {
   constexpr std::uint64_t ceiling = json_safe_limit - (std::uint64_t{1} << 40);
   const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(bump.wall_us, 0));
@@ -310,10 +259,6 @@ void read_key_writes(std::string_view payload, Revision revision, std::vector<Ke
       [&](std::string_view key) {
         writes.push_back({.key = key, .value = {}, .revision = revision});
       });
-}
-
-bool holds_configuration(std::string_view payload) {
-  return has_kind(payload, Kind::configuration);
 }
 
 bool holds_session(std::string_view payload) {

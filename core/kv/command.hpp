@@ -145,19 +145,17 @@ std::optional<Command> decode_command(std::string_view payload);
 bool is_readable(std::string_view payload);
 // Appends what it writes to keys, without a copy. Of a payload that decode_command() has taken.
 void read_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes);
-// Without decoding: whether this is a ChangeConfiguration.
-bool holds_configuration(std::string_view payload);
-// The same for an InSession.
+// Returns true if the payload is an InSession. Does not decode it.
 bool holds_session(std::string_view payload);
 // Returns true for the commands that read_writes() cannot handle, other than a configuration.
 bool needs_decoding(std::string_view payload);
 
 // The first byte of a payload.
 enum class CommandKind : std::uint8_t {
-  noop = 0,
+  noop = noop_entry_tag,
   put = 1,
   del = 2,
-  configuration = 3,
+  configuration = configuration_entry_tag,
   in_session = 4,
   compact_history = 5,
   transaction = 6,
@@ -211,11 +209,5 @@ bool read_writes(std::string_view payload, Put put, Erase erase) {
   }
   return false;
 }
-
-// Parts of the encoding that commands and messages share.
-void write_configuration(ByteWriter& out, const Configuration& configuration);
-Configuration read_configuration(ByteReader& in);
-void write_member(ByteWriter& out, const Member& member);
-Member read_member(ByteReader& in);
 
 }  // namespace graftd

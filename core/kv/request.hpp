@@ -4,6 +4,7 @@
 #include "core/configuration.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/transaction.hpp"
+#include "core/server_state.hpp"
 #include "core/types.hpp"
 
 #include <array>
@@ -198,27 +199,6 @@ struct MemberReport {
 struct MembersReport {
   std::vector<MemberReport> members;
 };
-
-enum class RoleName : std::uint8_t { follower, pre_candidate, candidate, leader };
-
-// As people and event lines call it: "pre-candidate".
-constexpr std::string_view name_of(RoleName role) {
-  constexpr std::array<std::string_view, 4> names = {
-      "follower", "pre-candidate", "candidate", "leader"};
-  return names.at(static_cast<std::size_t>(role));
-}
-
-// Room on the disk for what a server has to write.
-enum class DiskSpace : std::uint8_t {
-  enough,
-  low,   // what is left is for votes, and for what others commit: no writes of our own clients
-  none,  // a write was refused for lack of space, and waits; nothing can be promised
-};
-
-constexpr std::string_view name_of(DiskSpace space) {
-  constexpr std::array<std::string_view, 3> names = {"enough", "low", "none"};
-  return names.at(static_cast<std::size_t>(space));
-}
 
 struct StatusReport {
   ClusterId cluster;

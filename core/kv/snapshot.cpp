@@ -69,20 +69,6 @@ RecordChanges take_record_changes(StateMachine& keys, Sessions& sessions) {
   return changes;
 }
 
-void write_position(ByteWriter& out, const Position& position) {
-  out.number(position.index.value);
-  out.number(position.term.value);
-  out.fixed64(position.chain.value);
-}
-
-Position read_position(ByteReader& in) {
-  Position position;
-  position.index = {in.number()};
-  position.term = {in.number()};
-  position.chain = {in.fixed64()};
-  return position;
-}
-
 void write_snapshot_head(ByteWriter& out, const SnapshotHead& head) {
   write_position(out, head.position);
   out.number(head.configuration_index.value);

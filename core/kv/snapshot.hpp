@@ -55,9 +55,6 @@ struct SavePart {
 // For the disk, in the background: each is durable as a whole or not at all.
 using StateWrite = std::variant<SaveChanges, SavePart>;
 
-void write_position(ByteWriter& out, const Position& position);
-Position read_position(ByteReader& in);
-
 void write_snapshot_head(ByteWriter& out, const SnapshotHead& head);
 SnapshotHead read_snapshot_head(ByteReader& in);
 

@@ -1,38 +1,24 @@
 #pragma once
 
+#include "core/configuration.hpp"
 #include "core/entry.hpp"
 #include "core/event/event.hpp"
 #include "core/event/recorder.hpp"
-#include "core/kv/request.hpp"
-#include "core/kv/snapshot.hpp"
 #include "core/raft/message.hpp"
 #include "core/types.hpp"
 
 #include <map>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 namespace graftd {
-
-// Time has passed: no later than Replica::deadline().
-struct Tick {};
 
 // A message came from a peer whose cluster, name and directory the link has checked.
 struct Received {
   Message message;
   // The one that sent it, whatever the configuration says of the name; 0 = not known.
   DirectoryId directory = {};
-};
-
-// A client asks; exactly one Answer with this id will follow, by the deadline at the latest.
-struct ClientRequest {
-  RequestId id;
-  Request request;
-  Instant deadline;
-  std::string trace;  // the client's own id of the operation, or empty
-  std::optional<AuthGuard> guard{};
 };
 
 // A Write is on the disk: its last entry, if it had any, and its term, if it had one. Entries are
@@ -42,19 +28,6 @@ struct Persisted {
   Term last_term;
   Term hard_state_term;
   bool without_vote = false;  // that term was written without a vote
-};
-
-// The StateWrite under way is on the disk.
-struct StateWritten {
-  Duration took{};
-  std::uint64_t bytes = 0;
-};
-
-// How much room the disk has for writes has changed, as far as can be seen from outside. No promise
-// rests on it: what is durable is known from Persisted alone.
-struct SpaceLeft {
-  DiskSpace space = DiskSpace::enough;
-  std::uint64_t free_bytes = 0;
 };
 
 // The stream from this peer was opened or has broken: a hint, no more.
@@ -77,26 +50,6 @@ struct Introduction {
   std::optional<Incarnation> remembers;  // the last start of this server that it knows of
   std::uint8_t speaks = wire_version;    // the newest version that it supports
 };
-
-// All inputs that were there have been taken: what they ask of the peers can leave together.
-struct BatchEnd {};
-
-// Something the outside world wants on record, in this server's order of events.
-struct Report {
-  EventBody body;
-};
-
-// One thing that happened.
-using Input = std::variant<Tick,
-                           Received,
-                           ClientRequest,
-                           Persisted,
-                           StateWritten,
-                           SpaceLeft,
-                           PeerLink,
-                           Introduction,
-                           BatchEnd,
-                           Report>;
 
 // What a server must never forget (thesis figure 3.1).
 struct HardState {
@@ -154,60 +107,28 @@ struct Write {
 // What the replica is told when it is on the disk.
 Persisted persisted_by(const Write& write);
 
-struct Answer {
-  RequestId id;
-  Outcome outcome;
-  // As this server knew them when it answered.
-  Term term;
-  Index applied;
-  std::optional<NodeId> leader;
-  // Of this member's state. A forwarded request is answered after the member has applied the state
-  // that produced the outcome, unless it has lost the leader or is receiving a snapshot.
-  Revisions revisions{};
-  Digest cluster{};  // the hash of the cluster ID
-};
-
-// Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.
-enum class LeaderContact : std::uint8_t {
-  present,
-  absent,  // as during an ordinary election
-  lost,    // absent for three election timeouts
-};
-
-// What to do about the inputs of one batch. The order that keeps Raft safe:
+// The output of Raft for one batch of inputs. The caller keeps Raft safe by observing this order:
 //
-//   write    one transaction on the disk;
-//   speak    after it: messages that promise what was written (votes, acknowledgements);
-//   answer   to clients;
-//   tell     the events, which therefore never report what a crash could undo.
-//
-// `early` and `answers` promise nothing about this server's own disk and may leave at once, while
-// the write is under way: AppendEntries of a leader (thesis §10.2.1), which counts itself only
-// when Persisted comes back, and answers, which speak of what a quorum has made durable. `speak`
-// and `events` of a batch wait for its write, and for those of all batches before it.
-//
-// `state` waits for them too, so that the state on the disk is never ahead of the log and the term
-// there; except for one that a leader sent, which replaces the log. It is written beside all else,
-// and StateWritten comes back; there is one at a time.
-struct Effects {
+// * `write` is one transaction on the disk.
+// * `speak` (votes and acknowledgments) and `events` wait until this write and all earlier ones are
+//   durable, so that they never report something that a crash could undo.
+// * `early` promises nothing about this server's disk and may be sent during the write. A leader
+//   replicates in parallel with its own write (thesis §10.2.1), and counts itself toward the quorum
+//   only when it receives Persisted.
+struct RaftEffects {
   Write write;
   std::vector<Message> early;
   std::vector<Message> speak;
-  std::vector<Answer> answers;
   std::vector<Event> events;
-  std::optional<StateWrite> state;
 
-  bool empty() const {
-    return write.empty() && early.empty() && speak.empty() && answers.empty() && events.empty() &&
-           !state;
-  }
+  bool empty() const { return write.empty() && early.empty() && speak.empty() && events.empty(); }
 };
 
-// One call of Replica::step: the time at which something happened, and what to do about it.
-struct Turn : Occasion {
-  Turn(Moment at, Effects& effects) : Occasion{at, effects.events}, out(effects) {}
+// The context of one call into Raft: the current time, and the batch that receives the output.
+struct RaftTurn : Occasion {
+  RaftTurn(Moment at, RaftEffects& effects) : Occasion{at, effects.events}, out(effects) {}
 
-  Effects& out;
+  RaftEffects& out;
 };
 
 // Who this server is; does not change while it runs.
@@ -223,14 +144,20 @@ struct Identity {
   std::string http_address{};
 };
 
-// What the disk held. `base` is the position just before the first entry; the snapshot's is there,
-// or one of the entries.
-struct Recovered {
+// The persistent Raft state that a server reads from its disk at startup.
+struct RecoveredLog {
   HardState hard_state;
-  Position base;
+  Position base;  // The position just before the first entry.
   std::vector<Entry> entries;
-  Snapshot snapshot;
-  KnownStarts starts{};  // of the others
+  KnownStarts starts{};  // The last known incarnations of the other servers.
+};
+
+// All that Raft knows about a snapshot (thesis §5.1). The contents belong to the state machine.
+struct SnapshotMetadata {
+  Position position;  // The last entry that the snapshot includes. It is always committed.
+  // The configuration as of `position`, and the index of the entry that introduced it.
+  Index configuration_index;
+  Configuration configuration;
 };
 
 }  // namespace graftd

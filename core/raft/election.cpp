@@ -53,7 +53,7 @@ std::optional<NodeId> Raft::leader_in_sight(Instant now) const {
 }
 
 // §9.6: nothing is promised by either side, so nothing is written.
-void Raft::start_pre_vote(Turn& turn, std::string_view why) {
+void Raft::start_pre_vote(RaftTurn& turn, std::string_view why) {
   const RoleName old = role_name();
   role_ = PreCandidate{.granted = {self_}, .refused = {}};
   set_campaign_timer(turn.now.mono);
@@ -73,7 +73,7 @@ void Raft::set_campaign_timer(Instant now) {
 
 // A vote request or a vote leaves only now, so the wait for the response starts now. With a fast
 // disk the difference does not matter.
-void Raft::note_vote_written(Turn& turn) {
+void Raft::note_vote_written(RaftTurn& turn) {
   const Duration took = turn.now.mono - *std::exchange(vote_since_, std::nullopt);
   vote_notice_due_.reset();
   if (2 * took > options_.heartbeat_interval && !leads() && !leader_heard_) {
@@ -83,7 +83,7 @@ void Raft::note_vote_written(Turn& turn) {
 
 // Keeps the candidate waiting while our vote is being written. If the disk seems to hang, the
 // candidate must be free to try again with other voters.
-void Raft::report_pending_vote(Turn& turn) {
+void Raft::report_pending_vote(RaftTurn& turn) {
   const Duration waited = turn.now.mono - *vote_since_;
   if (leader_ || disk_space_ == DiskSpace::none || waited > 4 * options_.disk_stall_max) {
     vote_notice_due_.reset();
@@ -94,7 +94,7 @@ void Raft::report_pending_vote(Turn& turn) {
 }
 
 // §3.4. Our own vote counts once it is on the disk: persisted() adds it.
-void Raft::start_election(Turn& turn, bool transfer, std::string_view why) {
+void Raft::start_election(RaftTurn& turn, bool transfer, std::string_view why) {
   const std::string_view old =
       role_name() == RoleName::pre_candidate ? "pre-candidate" : "follower";
   const Term before = term();
@@ -118,7 +118,7 @@ void Raft::start_election(Turn& turn, bool transfer, std::string_view why) {
   ask_for_votes(turn, false, transfer);
 }
 
-void Raft::ask_for_votes(Turn& turn, bool pre, bool transfer) {
+void Raft::ask_for_votes(RaftTurn& turn, bool pre, bool transfer) {
   const VoteRequest request{.pre = pre,
                             .transfer = transfer,
                             .last_index = log_.last_index(),
@@ -130,7 +130,7 @@ void Raft::ask_for_votes(Turn& turn, bool pre, bool transfer) {
   }
 }
 
-void Raft::count_pre_votes(Turn& turn) {
+void Raft::count_pre_votes(RaftTurn& turn) {
   const auto& role = std::get<PreCandidate>(role_);
   switch (outcome_among_voters(role.granted, role.refused)) {
     case VoteOutcome::pending:
@@ -144,7 +144,7 @@ void Raft::count_pre_votes(Turn& turn) {
   }
 }
 
-void Raft::count_votes(Turn& turn) {
+void Raft::count_votes(RaftTurn& turn) {
   const auto& role = std::get<Candidate>(role_);
   switch (outcome_among_voters(role.granted, role.refused)) {
     case VoteOutcome::pending:
@@ -171,7 +171,7 @@ VoteOutcome Raft::outcome_among_voters(const std::set<NodeId>& granted,
   return outcome_of(yes, no, voters.size());
 }
 
-void Raft::become_leader(Turn& turn) {
+void Raft::become_leader(RaftTurn& turn) {
   ensure(hard_state_.vote == self_, "a leader has voted for itself");
   const std::set<NodeId> votes = std::move(std::get<Candidate>(role_).granted);
   Leader leader;
@@ -196,7 +196,7 @@ void Raft::become_leader(Turn& turn) {
   leader_ = self_;
   leader_heard_.reset();
   record_role(turn, "candidate", "election-won", votes);
-  append_own(turn, encode_command(Noop{}), "", "propose");
+  append_own(turn, encode_noop_entry(), "", "propose");
   // Everybody is told at once, and who has nothing to be sent gets a heartbeat.
   send_heartbeats(turn);
 }
@@ -230,7 +230,7 @@ std::string_view Raft::vote_refusal(const Message& message,
   return "";
 }
 
-void Raft::on_vote_request(Turn& turn, const Message& message, const VoteRequest& request) {
+void Raft::on_vote_request(RaftTurn& turn, const Message& message, const VoteRequest& request) {
   const std::string_view refusal = vote_refusal(message, request, turn.now.mono);
   const bool granted = refusal.empty();
   if (granted && !request.pre) {
@@ -254,7 +254,7 @@ void Raft::on_vote_request(Turn& turn, const Message& message, const VoteRequest
 
 // §4.2.3: without taking up its term, so that a server that was removed, or was cut off, cannot
 // unseat a leader that works. The candidate learns our term, which is of no use to it.
-void Raft::refuse_while_leader_lives(Turn& turn,
+void Raft::refuse_while_leader_lives(RaftTurn& turn,
                                      const Message& message,
                                      const VoteRequest& request) {
   recorder_.record(turn,
@@ -270,7 +270,7 @@ void Raft::refuse_while_leader_lives(Turn& turn,
 
 // The term has been settled: this is an answer of the current one. Pre-votes and votes never mix
 // (catalogue V6).
-void Raft::on_vote_reply(Turn& turn, const Message& message, const VoteReply& reply) {
+void Raft::on_vote_reply(RaftTurn& turn, const Message& message, const VoteReply& reply) {
   const Position last = log_.last_position();
   if (reply.last_index != last.index || reply.last_term != last.term) {
     return;  // to a question that we did not ask
@@ -286,7 +286,7 @@ void Raft::on_vote_reply(Turn& turn, const Message& message, const VoteReply& re
 }
 
 // §3.10: the leader itself asks, so there is no need to ask whether we would win.
-void Raft::on_timeout_now(Turn& turn, const Message& message) {
+void Raft::on_timeout_now(RaftTurn& turn, const Message& message) {
   if (leader_ != message.from || leads() || !is_voter_here(configuration()) ||
       disk_space_ != DiskSpace::enough || has_forgotten()) {
     return;

@@ -94,7 +94,7 @@ bool Raft::is_answer_of_an_earlier_life(const Message& message) const {
          member->directory == met->second.directory && met->second.last != message.id.incarnation;
 }
 
-void Raft::meet(Turn& turn, const Introduction& peer) {
+void Raft::meet(RaftTurn& turn, const Introduction& peer) {
   const Member* member = configuration().find(peer.id);
   met_.erase(peer.id);
   const bool is_another =
@@ -158,7 +158,7 @@ bool Raft::make_room_in(KnownStarts& starts) const {
   return true;
 }
 
-void Raft::remember(Turn& turn, const NodeId& peer, const KnownStart& start) {
+void Raft::remember(RaftTurn& turn, const NodeId& peer, const KnownStart& start) {
   if (!known_starts_.contains(peer) && !make_room_in(known_starts_)) {
     return;
   }
@@ -169,7 +169,7 @@ void Raft::remember(Turn& turn, const NodeId& peer, const KnownStart& start) {
   }
 }
 
-void Raft::learn_own_loss(Turn& turn, const NodeId& from, Incarnation start) {
+void Raft::learn_own_loss(RaftTurn& turn, const NodeId& from, Incarnation start) {
   if (!may_be_a_start(start) || is_void(self_, start) || start <= forgot_) {
     return;
   }
@@ -186,7 +186,7 @@ void Raft::learn_own_loss(Turn& turn, const NodeId& from, Incarnation start) {
 // The other side of an older copy. With a member that was away it made a majority that did not know
 // what had been confirmed, and nobody who knew was there. The cluster went on from that, and no
 // message can mend it: who remembers acknowledges nothing of such a log, and has to begin anew.
-bool Raft::overrules(Turn& turn, const NodeId& leader, const AppendRequest& request) {
+bool Raft::overrules(RaftTurn& turn, const NodeId& leader, const AppendRequest& request) {
   const auto is_another = [&](Index index, Term theirs) {
     const std::optional<Term> ours = log_.term_at(index);
     return index <= commit_ && ours && *ours != theirs;
@@ -208,7 +208,7 @@ bool Raft::overrules(Turn& turn, const NodeId& leader, const AppendRequest& requ
 // Who leads has the log that counts, whatever a stranger said before.
 bool Raft::is_overruled() const { return overruled_ && !leads(); }
 
-void Raft::distrust(Turn& turn, const NodeId& peer, Forgotten what, std::string_view why) {
+void Raft::distrust(RaftTurn& turn, const NodeId& peer, Forgotten what, std::string_view why) {
   const Member* member = configuration().find(peer);
   if (!may_be_a_start(what.start) || member == nullptr || is_void(peer, what.start)) {
     return;
@@ -248,7 +248,7 @@ bool Raft::majority_remembers() const {
 
 // What we promised before is void now. But who knows for whom we voted in this term: whoever asks
 // for the vote that we will have when we have caught up comes too late.
-void Raft::vote_again(Turn& turn, const Configuration& old) {
+void Raft::vote_again(RaftTurn& turn, const Configuration& old) {
   const Member* member = configuration().find(self_);
   const Member* before = old.find(self_);
   if (member != nullptr && before != nullptr && member->since != before->since && leader_ &&
@@ -260,7 +260,7 @@ void Raft::vote_again(Turn& turn, const Configuration& old) {
 
 // Who was met before it was a member, or was taken back for good: from now on its present start is
 // the one that it has to know.
-void Raft::remember_members(Turn& turn) {
+void Raft::remember_members(RaftTurn& turn) {
   for (const auto& [id, member] : configuration().members) {
     const auto met = met_.find(id);
     if (met == met_.end() || met->second.directory != member.directory) {
@@ -275,7 +275,7 @@ void Raft::remember_members(Turn& turn) {
 }
 
 // One at a time, and only when the others are a quorum without it.
-void Raft::take_back_forgetful(Turn& turn) {
+void Raft::take_back_forgetful(RaftTurn& turn) {
   if (forgetful_.empty() || change_refusal() || transferring()) {
     return;
   }

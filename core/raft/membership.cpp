@@ -13,7 +13,7 @@ bool is_heard(const Progress* peer, Instant now, Duration within) {
   return peer != nullptr && peer->heard && now - *peer->heard < within;
 }
 
-bool is_responsive(const Progress* peer, Instant now, const Options& options) {
+bool is_responsive(const Progress* peer, Instant now, const RaftOptions& options) {
   constexpr Duration long_ago = std::chrono::milliseconds(500);
   const Duration within =
       std::min(options.election_timeout, std::max(long_ago, 3 * options.heartbeat_interval));
@@ -55,7 +55,7 @@ std::optional<std::string> Raft::quorum_refusal(const Configuration& wanted, Ins
   return std::nullopt;
 }
 
-std::uint64_t Raft::ask_all(Turn& turn) {
+std::uint64_t Raft::ask_all(RaftTurn& turn) {
   const std::uint64_t round = ++leader_role().round;
   send_heartbeats(turn);
   return round;
@@ -70,9 +70,9 @@ bool Raft::has_majority_since(std::uint64_t round, const Configuration& wanted) 
   return static_cast<std::size_t>(there) >= majority_of(voters.size());
 }
 
-Position Raft::propose_configuration(Turn& turn, Configuration wanted, std::string_view kind) {
+Position Raft::propose_configuration(RaftTurn& turn, Configuration wanted, std::string_view kind) {
   ensure(!change_refusal().has_value(), "one change of the membership at a time");
-  append_own(turn, encode_command(ChangeConfiguration{std::move(wanted)}), "", "propose");
+  append_own(turn, encode_configuration_entry(wanted), "", "propose");
   const Position position = log_.last_position();
   take_configuration(turn, log_.at(position.index), kind);
   replicate(turn);
@@ -80,15 +80,14 @@ Position Raft::propose_configuration(Turn& turn, Configuration wanted, std::stri
 }
 
 // In force from append on, committed or not (§4.1).
-void Raft::take_configuration(Turn& turn, const Entry& entry, std::string_view kind) {
+void Raft::take_configuration(RaftTurn& turn, const Entry& entry, std::string_view kind) {
   if (!holds_configuration(entry.payload)) {
     return;
   }
-  const std::optional<Command> command = decode_command(entry.payload);
-  ensure(command.has_value(), "a configuration entry can be read");
+  std::optional<Configuration> next = decode_configuration_entry(entry.payload);
+  ensure(next.has_value(), "a configuration entry can be read");
   const Configuration old = configuration();
-  configurations_.push_back(
-      {entry.index, std::get<ChangeConfiguration>(*command).configuration, kind});
+  configurations_.push_back({entry.index, *std::move(next), kind});
   recorder_.record(turn,
                    event::ConfigurationChange{.index = entry.index,
                                               .kind = kind,
@@ -103,7 +102,7 @@ void Raft::take_configuration(Turn& turn, const Entry& entry, std::string_view k
 }
 
 // A change that is cut off never happened (catalogue M11).
-void Raft::roll_back_configurations(Turn& turn, Index from) {
+void Raft::roll_back_configurations(RaftTurn& turn, Index from) {
   while (configurations_.size() > 1 && configurations_.back().index >= from) {
     const ConfigurationAt undone = std::move(configurations_.back());
     configurations_.pop_back();
@@ -126,7 +125,7 @@ Configuration Raft::contacts() const {
 }
 
 // Configurations before the last committed one cannot come back.
-void Raft::settle_configurations(Turn& turn, Index old_commit) {
+void Raft::settle_configurations(RaftTurn& turn, Index old_commit) {
   const bool newly = configuration_index() > old_commit && configuration_index() <= commit_;
   while (configurations_.size() > 1 && configurations_[1].index <= commit_) {
     configurations_.erase(configurations_.begin());
@@ -148,7 +147,7 @@ void Raft::settle_configurations(Turn& turn, Index old_commit) {
   }
 }
 
-void Raft::match_peers_to_configuration(Turn&, const Configuration& old) {
+void Raft::match_peers_to_configuration(RaftTurn&, const Configuration& old) {
   Leader& leader = leader_role();
   std::erase_if(leader.peers,
                 [&](const auto& peer) { return !configuration().contains(peer.first); });
@@ -173,7 +172,7 @@ bool Raft::is_level(const NodeId& peer, Instant now) const {
 
 // §4.2.1: a new server votes only when it has (almost) everything, so that it cannot hold up what
 // is committed.
-void Raft::promote_learners(Turn& turn) {
+void Raft::promote_learners(RaftTurn& turn) {
   if (change_refusal() || transferring()) {
     return;
   }
@@ -196,7 +195,7 @@ void Raft::promote_learners(Turn& turn) {
 
 // A voter that has died for good, or was replaced under another name, is still counted: one more
 // death, and there is no majority.
-void Raft::look_for_dead(Turn& turn) {
+void Raft::look_for_dead(RaftTurn& turn) {
   constexpr Duration silent_for_long = std::chrono::minutes(10);
   const bool drops = options_.drop_dead_after > Duration::zero();
   const Duration patience = drops ? options_.drop_dead_after : silent_for_long;
@@ -246,7 +245,7 @@ bool Raft::others_write_faster(Instant now) const {
 // §6.2: a leader that has lost its quorum steps down. A leader whose own disk hangs would keep its
 // quorum for ever, so it has to notice that by itself (catalogue V21). It stays if no faster quorum
 // exists, because an election would then only interrupt the service.
-void Raft::check_quorum(Turn& turn) {
+void Raft::check_quorum(RaftTurn& turn) {
   Leader& leader = leader_role();
   if (write_since_ && turn.now.mono - *write_since_ > options_.disk_stall_max &&
       others_write_faster(turn.now.mono)) {
@@ -273,7 +272,7 @@ void Raft::check_quorum(Turn& turn) {
   }
 }
 
-bool Raft::transfer_to(Turn& turn, std::optional<NodeId> to) {
+bool Raft::transfer_to(RaftTurn& turn, std::optional<NodeId> to) {
   ensure(leads(), "only a leader hands leadership over");
   Leader& leader = leader_role();
   if (!to) {
@@ -303,7 +302,7 @@ std::optional<NodeId> Raft::best_successor(Instant now, const std::set<NodeId>& 
   return best;
 }
 
-void Raft::take_disk_space(Turn& turn, DiskSpace space) {
+void Raft::take_disk_space(RaftTurn& turn, DiskSpace space) {
   disk_space_ = space;
   if (space == DiskSpace::none && std::holds_alternative<PreCandidate>(role_)) {
     become_follower(turn, "disk-full");
@@ -317,7 +316,7 @@ void Raft::take_disk_space(Turn& turn, DiskSpace space) {
 
 // Another server may have the room that we have not (catalogue D6). One that has none either does
 // not take over, so the next one is asked, then all again; between two attempts is time for reads.
-void Raft::seek_successor(Turn& turn) {
+void Raft::seek_successor(RaftTurn& turn) {
   if (!leads() || disk_space_ == DiskSpace::enough || transferring() ||
       turn.now.mono < leader_role().successor_due) {
     return;
@@ -337,7 +336,7 @@ void Raft::seek_successor(Turn& turn) {
 
 // §3.10. Given up after an election timeout, so that a successor that does not answer stops the
 // writes no longer than an election would (catalogue R6).
-void Raft::pursue_transfer(Turn& turn) {
+void Raft::pursue_transfer(RaftTurn& turn) {
   if (!transferring()) {
     return;
   }

@@ -1,8 +1,6 @@
 #include "core/raft/message.hpp"
 
 #include "core/bytes.hpp"
-#include "core/kv/request.hpp"
-#include "core/kv/snapshot.hpp"
 #include "core/overloaded.hpp"
 
 #include <algorithm>
@@ -102,19 +100,9 @@ void write_body(ByteWriter& out, const InstallRequest& it) {
   out.number(it.transfer);
   out.number(it.part);
   write_position(out, it.position);
-  out.number(it.records.size());
-  for (const Record& record : it.records) {
-    out.text(record.name);
-    out.text(record.bytes);
-  }
-  out.number(it.cells.size());
-  for (const Cell& cell : it.cells) {
-    write_cell(out, cell);
-  }
-  out.boolean(it.head.has_value());
-  if (it.head) {
-    write_snapshot_head(out, *it.head);
-  }
+  out.boolean(it.done);
+  out.number(it.items);
+  out.text(it.data);
 }
 
 InstallRequest read_install_request(ByteReader& in) {
@@ -122,18 +110,9 @@ InstallRequest read_install_request(ByteReader& in) {
   it.transfer = in.number();
   it.part = in.number();
   it.position = read_position(in);
-  it.records.resize(in.count(2));
-  for (Record& record : it.records) {
-    record.name = in.text();
-    record.bytes = in.text();
-  }
-  it.cells.resize(in.count(3));
-  for (Cell& cell : it.cells) {
-    cell = read_cell(in);
-  }
-  if (in.boolean()) {
-    it.head = read_snapshot_head(in);
-  }
+  it.done = in.boolean();
+  it.items = in.number();
+  it.data = in.text();
   return it;
 }
 
@@ -192,36 +171,29 @@ void write_body(ByteWriter& out, const WriteInProgress& it) {
 
 void write_body(ByteWriter& out, const ForwardRequest& it) {
   out.signed_number(it.timeout.count());
-  write_request(out, it.request);
-  out.boolean(it.guard.has_value());
-  if (it.guard) {
-    write_guard(out, *it.guard);
-  }
+  out.text(it.data);
 }
 
 ForwardRequest read_forward_request(ByteReader& in) {
   ForwardRequest it;
   it.timeout = Duration(in.signed_number());
-  it.request = read_request(in);
-  if (in.boolean()) {
-    it.guard = read_guard(in);
-  }
+  it.data = in.text();
   return it;
 }
 
 void write_body(ByteWriter& out, const ForwardReply& it) {
   out.number(it.request.incarnation.value);
   out.number(it.request.number);
-  write_outcome(out, it.outcome);
   out.number(it.applied.value);
+  out.text(it.data);
 }
 
 ForwardReply read_forward_reply(ByteReader& in) {
   ForwardReply it;
   it.request.incarnation = {in.number()};
   it.request.number = in.number();
-  it.outcome = read_outcome(in);
   it.applied = {in.number()};
+  it.data = in.text();
   return it;
 }
 
@@ -270,7 +242,7 @@ MessageBody read_body(ByteReader& in, Kind kind) {
 
 }  // namespace
 
-void encode_message(const Message& message, std::string& out, std::uint8_t /*version*/) {
+void encode_message(const Message& message, std::string& out) {
   ByteWriter writer(out);
   writer.byte(static_cast<std::uint8_t>(tag_of(message.body)));
   writer.number(message.id.incarnation.value);
@@ -281,10 +253,7 @@ void encode_message(const Message& message, std::string& out, std::uint8_t /*ver
   std::visit([&](const auto& body) { write_body(writer, body); }, message.body);
 }
 
-std::optional<Message> decode_message(std::string_view bytes,
-                                      NodeId from,
-                                      NodeId to,
-                                      std::uint8_t /*version*/) {
+std::optional<Message> decode_message(std::string_view bytes, NodeId from, NodeId to) {
   ByteReader in(bytes);
   Message message{
       .from = std::move(from), .to = std::move(to), .id = {}, .hlc = {}, .term = {}, .body = {}};

@@ -1,8 +1,6 @@
 #pragma once
 
 #include "core/entry.hpp"
-#include "core/kv/request.hpp"
-#include "core/kv/snapshot.hpp"
 #include "core/types.hpp"
 
 #include <optional>
@@ -42,9 +40,9 @@ struct InstallRequest {
   std::uint64_t transfer = 0;  // which attempt of this term: another attempt is another state
   std::uint64_t part = 0;      // counted from 0
   Position position;           // the last entry in the state
-  std::vector<Record> records;
-  std::vector<Cell> cells;           // in the order of their keys
-  std::optional<SnapshotHead> head;  // of the last part
+  bool done = false;           // True for the last chunk.
+  std::uint64_t items = 0;     // The number of items in `data`. Raft only reports it in events.
+  std::string data{};          // Opaque to Raft.
 };
 
 struct InstallReply {
@@ -86,17 +84,16 @@ struct TimeoutNow {};
 
 // A follower hands a client's request to the leader, one hop at most.
 struct ForwardRequest {
-  Request request;
   Duration timeout{};  // the time left until the request's deadline
-  std::optional<AuthGuard> guard{};
+  std::string data{};  // The request. Opaque to Raft.
 };
 
 struct ForwardReply {
   MessageId request;  // the id of the ForwardRequest's message: it outlives restarts
-  Outcome outcome;
   // The last entry that the leader had applied. The follower applies it before it answers its
   // client.
   Index applied{};
+  std::string data{};  // The response. Opaque to Raft.
 };
 
 using MessageBody = std::variant<AppendRequest,
@@ -125,20 +122,16 @@ std::string_view kind_of(const MessageBody& body);
 // The newest and the oldest version of the peer protocol and of the log entries that this build
 // understands. A link uses the newest version that both ends support (net/peers/handshake.hpp). A
 // later version may write a new kind of entry only when Raft::all_speak() is true for it.
-constexpr std::uint8_t wire_version = 6;
-constexpr std::uint8_t wire_version_oldest = 6;
+constexpr std::uint8_t wire_version = 7;
+constexpr std::uint8_t wire_version_oldest = 7;
 
 // A message as bytes, without length or checksum: those belong to the stream
 // (net/peers/stream.hpp). Integers are LEB128 varints, so that a heartbeat stays small. `from` and
-// `to` are not encoded: a stream joins two known servers. `version` is that of the link; so far
-// there is only one.
-void encode_message(const Message& message, std::string& out, std::uint8_t version = wire_version);
+// `to` are not encoded: a stream joins two known servers.
+void encode_message(const Message& message, std::string& out);
 
 // Nothing for bytes that encode_message has not made. Sizes claimed in the bytes are never
-// trusted for an allocation.
-std::optional<Message> decode_message(std::string_view bytes,
-                                      NodeId from,
-                                      NodeId to,
-                                      std::uint8_t version = wire_version);
+// trusted for an allocation. Opaque data is not validated: the receiver must do that.
+std::optional<Message> decode_message(std::string_view bytes, NodeId from, NodeId to);
 
 }  // namespace graftd

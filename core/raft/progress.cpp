@@ -7,7 +7,7 @@
 
 namespace graftd {
 
-bool Progress::may_send(const Options& options) const {
+bool Progress::may_send(const RaftOptions& options) const {
   if (state_ == State::snapshot) {
     return false;
   }

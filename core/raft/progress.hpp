@@ -39,7 +39,7 @@ class Progress {
   std::uint64_t inflight() const { return inflight_.size(); }
 
   // May entries be sent now? A heartbeat always may.
-  bool may_send(const Options& options) const;
+  bool may_send(const RaftOptions& options) const;
 
   void sent(Index last, std::uint64_t bytes);
   void accepted(Index match, MessageId message = {}, std::uint64_t asked_in = latest_round);

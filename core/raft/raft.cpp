@@ -11,7 +11,7 @@ namespace graftd {
 namespace {
 
 // Each start draws other numbers, and each server other ones than its peers.
-std::uint64_t seed_for(const Identity& identity, const Options& options) {
+std::uint64_t seed_for(const Identity& identity, const RaftOptions& options) {
   return digest_of(identity.node.text, {options.seed + identity.incarnation.value}).value;
 }
 
@@ -46,8 +46,8 @@ event::MessageFields fields_of(const MessageBody& body) {
                    fields.last = it.position.index;
                    fields.last_term = it.position.term;
                    fields.part = it.part;
-                   fields.entries = it.cells.size();
-                   fields.done = it.head.has_value();
+                   fields.entries = it.items;
+                   fields.done = it.done;
                  },
                  [&](const InstallReply& it) {
                    fields.part = it.part;
@@ -66,8 +66,10 @@ event::MessageFields fields_of(const MessageBody& body) {
 }  // namespace
 
 Raft::Raft(const Identity& identity,
-           const Options& options,
-           Recovered recovered,
+           const RaftOptions& options,
+           CommandInspector commands,
+           RecoveredLog recovered,
+           SnapshotMetadata snapshot,
            Moment now,
            EventRecorder& recorder)
     : self_(identity.node),
@@ -76,16 +78,16 @@ Raft::Raft(const Identity& identity,
       starts_(identity.starts),
       known_starts_(std::move(recovered.starts)),
       options_(options),
+      commands_(commands),
       recorder_(recorder),
       random_(seed_for(identity, options)),
       hard_state_(std::move(recovered.hard_state)),
       log_(recovered.base, std::move(recovered.entries)),
-      configurations_{{recovered.snapshot.head.configuration_index,
-                       std::move(recovered.snapshot.head.configuration),
-                       "bootstrap"}},
-      commit_(recovered.snapshot.head.position.index),
+      configurations_{
+          {snapshot.configuration_index, std::move(snapshot.configuration), "bootstrap"}},
+      commit_(snapshot.position.index),
       persisted_(log_.last_index()),
-      snapshot_(recovered.snapshot.head.position),
+      snapshot_(snapshot.position),
       compact_to_(
           log_.compactable(snapshot_.index, options.trailing_logs, options.trailing_bytes_max)) {
   recorder_.set_term(hard_state_.term);
@@ -94,9 +96,9 @@ Raft::Raft(const Identity& identity,
     const Entry& entry = log_.at(i);
     uncommitted_bytes_ += weight_of(entry);
     if (holds_configuration(entry.payload)) {
-      const std::optional<Command> command = decode_command(entry.payload);
-      ensure(command.has_value(), "a stored configuration can be read");
-      configurations_.push_back({i, std::get<ChangeConfiguration>(*command).configuration, ""});
+      std::optional<Configuration> stored = decode_configuration_entry(entry.payload);
+      ensure(stored.has_value(), "a stored configuration can be read");
+      configurations_.push_back({i, *std::move(stored), ""});
     }
   }
   reset_election_timer(now.mono);
@@ -105,7 +107,7 @@ Raft::Raft(const Identity& identity,
   }
 }
 
-void Raft::tick(Turn& turn) {
+void Raft::tick(RaftTurn& turn) {
   if (leads()) {
     check_quorum(turn);
     pursue_transfer(turn);
@@ -138,7 +140,7 @@ void Raft::tick(Turn& turn) {
   start_pre_vote(turn, "election-timeout");
 }
 
-bool Raft::receive(Turn& turn, const Received& received) {
+bool Raft::receive(RaftTurn& turn, const Received& received) {
   const Message& message = received.message;
   if (refuse_far_term(turn, received)) {
     return false;
@@ -185,7 +187,7 @@ bool Raft::receive(Turn& turn, const Received& received) {
 // learns of ours, and with nothing else: it may lead again by now, and would take a round or an
 // index for the answer to a question of this term (catalogue R3). Answers of an earlier one mean
 // nothing any more (catalogue V4, C9). False when there is nothing left to do.
-bool Raft::settle_term(Turn& turn, const Message& message) {
+bool Raft::settle_term(RaftTurn& turn, const Message& message) {
   if (message.term > term()) {
     adopt_term(turn, message.term, "message");
     return true;
@@ -202,7 +204,7 @@ bool Raft::settle_term(Turn& turn, const Message& message) {
   return std::holds_alternative<VoteRequest>(message.body);
 }
 
-void Raft::adopt_term(Turn& turn, Term term, std::string_view why) {
+void Raft::adopt_term(RaftTurn& turn, Term term, std::string_view why) {
   ensure(term > hard_state_.term, "terms only grow");
   const Term old = std::exchange(hard_state_.term, term);
   hard_state_.vote.reset();
@@ -216,7 +218,7 @@ void Raft::adopt_term(Turn& turn, Term term, std::string_view why) {
   become_follower(turn, why);
 }
 
-void Raft::save_hard_state(Turn& turn) {
+void Raft::save_hard_state(RaftTurn& turn) {
   turn.out.write.hard_state = hard_state_;
   vote_since_ = turn.now.mono;
   write_since_ = write_since_.value_or(turn.now.mono);
@@ -225,7 +227,7 @@ void Raft::save_hard_state(Turn& turn) {
 }
 
 // The vote of this term stays as it is (catalogue V3).
-void Raft::become_follower(Turn& turn, std::string_view why) {
+void Raft::become_follower(RaftTurn& turn, std::string_view why) {
   const RoleName old = role_name();
   if (old == RoleName::follower) {
     return;
@@ -239,7 +241,7 @@ void Raft::become_follower(Turn& turn, std::string_view why) {
   record_role(turn, name_of(old), why);
 }
 
-void Raft::record_role(Turn& turn,
+void Raft::record_role(RaftTurn& turn,
                        std::string_view from,
                        std::string_view why,
                        const std::set<NodeId>& votes) {
@@ -253,7 +255,7 @@ void Raft::record_role(Turn& turn,
                                      .configuration_index = configuration_index()});
 }
 
-void Raft::see_leader(Turn& turn, const NodeId& leader) {
+void Raft::see_leader(RaftTurn& turn, const NodeId& leader) {
   ensure(!leads(), "a term has one leader");
   become_follower(turn, "leader-seen");
   leader_heard_ = turn.now.mono;
@@ -268,7 +270,7 @@ void Raft::reset_election_timer(Instant now) {
   election_due_ = now + random_.between(options_.election_timeout, 2 * options_.election_timeout);
 }
 
-void Raft::persisted(Turn& turn, const Persisted& written) {
+void Raft::persisted(RaftTurn& turn, const Persisted& written) {
   if (log_.term_at(written.last) == written.last_term && written.last > persisted_) {
     persisted_ = written.last;
   }
@@ -289,7 +291,7 @@ void Raft::persisted(Turn& turn, const Persisted& written) {
 }
 
 // A hint: connections also break without anybody having died (catalogue V14, V19).
-void Raft::peer_link(Turn& turn, const PeerLink& link) {
+void Raft::peer_link(RaftTurn& turn, const PeerLink& link) {
   if (leads()) {
     Leader& leader = leader_role();
     if (const auto peer = leader.peers.find(link.peer); peer != leader.peers.end()) {
@@ -337,7 +339,7 @@ RoleName Raft::role_name() const {
                     role_);
 }
 
-Message Raft::make_message(Turn& turn, NodeId to, MessageBody&& body) {
+Message Raft::make_message(RaftTurn& turn, NodeId to, MessageBody&& body) {
   return {.from = self_,
           .to = std::move(to),
           .id = {incarnation_, ++messages_made_},
@@ -347,7 +349,7 @@ Message Raft::make_message(Turn& turn, NodeId to, MessageBody&& body) {
 }
 
 // `promises`: it may leave only after everything decided so far is on the disk.
-void Raft::send(Turn& turn, NodeId to, MessageBody&& body, bool promises) {
+void Raft::send(RaftTurn& turn, NodeId to, MessageBody&& body, bool promises) {
   if (promises && disk_space_ == DiskSpace::none) {
     return;  // who waits for it asks again; and nothing piles up until there is room
   }
@@ -356,7 +358,7 @@ void Raft::send(Turn& turn, NodeId to, MessageBody&& body, bool promises) {
   (promises ? turn.out.speak : turn.out.early).push_back(std::move(message));
 }
 
-void Raft::record_send(Turn& turn, const Message& message) {
+void Raft::record_send(RaftTurn& turn, const Message& message) {
   if (recorder_.full()) {
     recorder_.record(turn,
                      event::MessageSend{.from = message.from,
@@ -366,7 +368,7 @@ void Raft::record_send(Turn& turn, const Message& message) {
   }
 }
 
-void Raft::record_receive(Turn& turn, const Message& message, bool resets_timer) {
+void Raft::record_receive(RaftTurn& turn, const Message& message, bool resets_timer) {
   if (!recorder_.full()) {
     return;
   }

@@ -10,6 +10,7 @@
 #include "core/raft/options.hpp"
 #include "core/raft/progress.hpp"
 #include "core/random.hpp"
+#include "core/server_state.hpp"
 
 #include <map>
 #include <optional>
@@ -61,44 +62,60 @@
 // stalls steps down if the others are faster, because it could lead for ever without it. One whose
 // disk is full looks for a successor with room; a server that cannot write at all is silent where
 // it would have to promise, as if its messages were lost. Left out: joint consensus, leases.
+//
+// Raft does not depend on the state machine. Commands, snapshot chunks and forwarded requests are
+// opaque bytes, which the caller (core/replica) encodes and decodes.
 
 namespace graftd {
 
+// The two operations on opaque commands that Raft needs from the state machine.
+struct CommandInspector {
+  // Returns true if the state machine can apply the payload, which is untrusted. A follower rejects
+  // any other entry before it reaches the log. Configuration entries are not passed here.
+  bool (*is_readable)(std::string_view payload);
+  // Describes an entry of any kind for the event stream.
+  event::EntrySummary (*summarize)(const Entry& entry);
+};
+
 class Raft {
  public:
+  // `snapshot` must end at the base of the log or at one of its entries. `options` and `recorder`
+  // must outlive this object.
   Raft(const Identity& identity,
-       const Options& options,
-       Recovered recovered,
+       const RaftOptions& options,
+       CommandInspector commands,
+       RecoveredLog recovered,
+       SnapshotMetadata snapshot,
        Moment now,
        EventRecorder& recorder);
 
-  void tick(Turn& turn);
+  void tick(RaftTurn& turn);
   // Forwards are the replica's business; everything else comes here. False: no member sends this,
   // and nothing may be done about it.
-  bool receive(Turn& turn, const Received& received);
-  void persisted(Turn& turn, const Persisted& written);
-  void peer_link(Turn& turn, const PeerLink& link);
-  void meet(Turn& turn, const Introduction& peer);
+  bool receive(RaftTurn& turn, const Received& received);
+  void persisted(RaftTurn& turn, const Persisted& written);
+  void peer_link(RaftTurn& turn, const PeerLink& link);
+  void meet(RaftTurn& turn, const Introduction& peer);
   Instant deadline() const;
   // A leader sends what was proposed and asked since the last one, once for all of it.
-  void end_batch(Turn& turn);
+  void end_batch(RaftTurn& turn);
   bool awaits_batch_end() const;
 
   // ---- only in a leader ----
 
   // Appends; it is sent at the end of the batch, and committed when commit() reaches it and the
   // entry there has this term.
-  Position propose(Turn& turn, Payload payload, const std::string& op);
+  Position propose(RaftTurn& turn, Payload payload, const std::string& op);
   // Why no change of the membership can be made now; nothing when one can.
   std::optional<std::string> change_refusal() const;
   // Why the cluster would be left without a quorum of servers that answer.
   std::optional<std::string> quorum_refusal(const Configuration& wanted, Instant now) const;
-  Position propose_configuration(Turn& turn, Configuration wanted, std::string_view kind);
-  std::uint64_t ask_all(Turn& turn);  // for an answer, by whose number one knows it:
+  Position propose_configuration(RaftTurn& turn, Configuration wanted, std::string_view kind);
+  std::uint64_t ask_all(RaftTurn& turn);  // for an answer, by whose number one knows it:
   bool has_majority_since(std::uint64_t round, const Configuration& wanted) const;
   // A number that take_confirmed_reads() will give back, unless leadership is lost before.
-  std::uint64_t request_read(Turn& turn, const std::string& op);
-  bool transfer_to(Turn& turn, std::optional<NodeId> to);  // false: nobody fits
+  std::uint64_t request_read(RaftTurn& turn, const std::string& op);
+  bool transfer_to(RaftTurn& turn, std::optional<NodeId> to);  // false: nobody fits
 
   struct ConfirmedRead {
     std::uint64_t id = 0;
@@ -108,7 +125,7 @@ class Raft {
   std::vector<ConfirmedRead> take_confirmed_reads();
 
   std::vector<NodeId> peers_awaiting_snapshot() const;
-  void send_install(Turn& turn, const NodeId& peer, InstallRequest request);
+  void send_install(RaftTurn& turn, const NodeId& peer, InstallRequest request);
 
   const Progress* progress_of(const NodeId& peer) const;
   bool heard_lately(const NodeId& peer, Instant now) const;
@@ -131,8 +148,8 @@ class Raft {
   RoleName role_name() const;
 
   // Takes the commit index from a message of the current leader other than AppendEntries.
-  void learn_commit(Turn& turn, Index committed);
-  void take_disk_space(Turn& turn, DiskSpace space);
+  void learn_commit(RaftTurn& turn, Index committed);
+  void take_disk_space(RaftTurn& turn, DiskSpace space);
 
   DiskSpace disk_space() const { return disk_space_; }
 
@@ -175,24 +192,29 @@ class Raft {
 
   Position snapshot() const { return snapshot_; }
 
-  SnapshotHead head_at(Index applied) const;
+  // Returns the metadata for a snapshot of the state after entry `applied`.
+  SnapshotMetadata snapshot_metadata_at(Index applied) const;
   void snapshot_written(Position position);
-  void compact(Turn& turn, std::optional<Index> needed_after);
+  void compact(RaftTurn& turn, std::optional<Index> needed_after);
 
   // Whether another entry is committed there.
   bool contradicts(const Position& position) const;
-  bool makes_superfluous(Turn& turn, const Position& position);
-  void take_installed(Turn& turn, const SnapshotHead& head, const NodeId& from);
-  void answer_install(Turn& turn, const NodeId& leader, InstallReply reply);
+  bool makes_superfluous(RaftTurn& turn, const Position& position);
+  // Replaces the log with a snapshot that is already on disk. `state_hash` is only for the event.
+  void take_installed(RaftTurn& turn,
+                      const SnapshotMetadata& snapshot,
+                      Digest state_hash,
+                      const NodeId& from);
+  void answer_install(RaftTurn& turn, const NodeId& leader, InstallReply reply);
 
   // Drops a message that no member sends: told once for each sender, then only counted.
-  void refuse(Turn& turn, const Message& message, std::string_view flaw);
+  void refuse(RaftTurn& turn, const Message& message, std::string_view flaw);
 
   std::uint64_t refused_messages() const { return refused_messages_; }
 
   // The number that the next message gets, and its stamp; for the replica's own messages.
-  Message make_message(Turn& turn, NodeId to, MessageBody&& body);
-  void record_send(Turn& turn, const Message& message);
+  Message make_message(RaftTurn& turn, NodeId to, MessageBody&& body);
+  void record_send(RaftTurn& turn, const Message& message);
 
  private:
   struct Follower {};
@@ -243,18 +265,18 @@ class Raft {
   };
 
   // raft.cpp: terms, roles, time
-  bool settle_term(Turn& turn, const Message& message);
-  void adopt_term(Turn& turn, Term term, std::string_view why);
-  void save_hard_state(Turn& turn);
-  void become_follower(Turn& turn, std::string_view why);
-  void record_role(Turn& turn,
+  bool settle_term(RaftTurn& turn, const Message& message);
+  void adopt_term(RaftTurn& turn, Term term, std::string_view why);
+  void save_hard_state(RaftTurn& turn);
+  void become_follower(RaftTurn& turn, std::string_view why);
+  void record_role(RaftTurn& turn,
                    std::string_view from,
                    std::string_view why,
                    const std::set<NodeId>& votes = {});
-  void see_leader(Turn& turn, const NodeId& leader);
+  void see_leader(RaftTurn& turn, const NodeId& leader);
   void reset_election_timer(Instant now);
-  void send(Turn& turn, NodeId to, MessageBody&& body, bool promises);
-  void record_receive(Turn& turn, const Message& message, bool resets_timer);
+  void send(RaftTurn& turn, NodeId to, MessageBody&& body, bool promises);
+  void record_receive(RaftTurn& turn, const Message& message, bool resets_timer);
 
   Leader& leader_role() { return std::get<Leader>(role_); }
 
@@ -286,85 +308,91 @@ class Raft {
   bool majority_remembers() const;
   bool is_answer_of_an_earlier_life(const Message& message) const;
   bool make_room_in(KnownStarts& starts) const;
-  void remember(Turn& turn, const NodeId& peer, const KnownStart& start);
-  void learn_own_loss(Turn& turn, const NodeId& from, Incarnation start);
-  bool overrules(Turn& turn, const NodeId& leader, const AppendRequest& request);
+  void remember(RaftTurn& turn, const NodeId& peer, const KnownStart& start);
+  void learn_own_loss(RaftTurn& turn, const NodeId& from, Incarnation start);
+  bool overrules(RaftTurn& turn, const NodeId& leader, const AppendRequest& request);
   void trust_again(const Introduction& peer);
-  void distrust(Turn& turn, const NodeId& peer, Forgotten what, std::string_view why);
-  void take_back_forgetful(Turn& turn);
-  void vote_again(Turn& turn, const Configuration& old);
-  void remember_members(Turn& turn);
+  void distrust(RaftTurn& turn, const NodeId& peer, Forgotten what, std::string_view why);
+  void take_back_forgetful(RaftTurn& turn);
+  void vote_again(RaftTurn& turn, const Configuration& old);
+  void remember_members(RaftTurn& turn);
 
   // flaws.cpp
   std::string_view flaw_of(const Message& message) const;
-  bool refuse_far_term(Turn& turn, const Received& received);
+  bool refuse_far_term(RaftTurn& turn, const Received& received);
 
   // election.cpp
   bool leader_is_alive(Instant now) const;
   bool is_voter_here(const Configuration& configuration) const;
   bool may_campaign() const;
   void set_campaign_timer(Instant now);
-  void report_pending_vote(Turn& turn);
-  void note_vote_written(Turn& turn);
-  void start_pre_vote(Turn& turn, std::string_view why);
-  void start_election(Turn& turn, bool transfer, std::string_view why);
-  void ask_for_votes(Turn& turn, bool pre, bool transfer);
-  void count_pre_votes(Turn& turn);
-  void count_votes(Turn& turn);
-  void become_leader(Turn& turn);
+  void report_pending_vote(RaftTurn& turn);
+  void note_vote_written(RaftTurn& turn);
+  void start_pre_vote(RaftTurn& turn, std::string_view why);
+  void start_election(RaftTurn& turn, bool transfer, std::string_view why);
+  void ask_for_votes(RaftTurn& turn, bool pre, bool transfer);
+  void count_pre_votes(RaftTurn& turn);
+  void count_votes(RaftTurn& turn);
+  void become_leader(RaftTurn& turn);
   std::string_view vote_refusal(const Message& message,
                                 const VoteRequest& request,
                                 Instant now) const;
-  void on_vote_request(Turn& turn, const Message& message, const VoteRequest& request);
-  void refuse_while_leader_lives(Turn& turn, const Message& message, const VoteRequest& request);
-  void on_vote_reply(Turn& turn, const Message& message, const VoteReply& reply);
-  void on_timeout_now(Turn& turn, const Message& message);
+  void on_vote_request(RaftTurn& turn, const Message& message, const VoteRequest& request);
+  void refuse_while_leader_lives(RaftTurn& turn,
+                                 const Message& message,
+                                 const VoteRequest& request);
+  void on_vote_reply(RaftTurn& turn, const Message& message, const VoteReply& reply);
+  void on_timeout_now(RaftTurn& turn, const Message& message);
   VoteOutcome outcome_among_voters(const std::set<NodeId>& granted,
                                    const std::set<NodeId>& refused) const;
 
   // replication.cpp
-  void append_own(Turn& turn, Payload payload, const std::string& op, std::string_view source);
-  void store_entry(Turn& turn, Entry entry);
-  void replicate(Turn& turn);
-  void replicate_to(Turn& turn, const NodeId& peer, Progress& progress);
-  void send_append(Turn& turn, const NodeId& peer, Progress& progress, bool with_entries);
-  void send_heartbeats(Turn& turn);
-  void send_heartbeat(Turn& turn, const NodeId& peer, Progress& progress);
-  void on_append_request(Turn& turn, const Message& message, const AppendRequest& request);
-  void accept_entries(Turn& turn, const AppendRequest& request);
+  void append_own(RaftTurn& turn, Payload payload, const std::string& op, std::string_view source);
+  void store_entry(RaftTurn& turn, Entry entry);
+  void replicate(RaftTurn& turn);
+  void replicate_to(RaftTurn& turn, const NodeId& peer, Progress& progress);
+  void send_append(RaftTurn& turn, const NodeId& peer, Progress& progress, bool with_entries);
+  void send_heartbeats(RaftTurn& turn);
+  void send_heartbeat(RaftTurn& turn, const NodeId& peer, Progress& progress);
+  void on_append_request(RaftTurn& turn, const Message& message, const AppendRequest& request);
+  void accept_entries(RaftTurn& turn, const AppendRequest& request);
   bool chain_is_whole(const AppendRequest& request) const;
+  bool is_readable(const Entry& entry) const;
   bool is_durable(Index match) const;
-  void reply_to_append(Turn& turn, const NodeId& leader, const AppendReply& reply);
-  void on_write_in_progress(Turn& turn, const Message& message, const WriteInProgress& notice);
-  void cut_off(Turn& turn, Index from);
-  Progress* hear(const Turn& turn, const NodeId& peer);
-  void on_append_reply(Turn& turn, const Message& message, const AppendReply& reply);
-  void advance_commit_by_quorum(Turn& turn);
-  void advance_commit(Turn& turn, Index to, std::string_view by);
-  void record_append(Turn& turn, Position before, const std::string& op, std::string_view source);
-  void record_progress(Turn& turn, const NodeId& peer, const Progress& progress);
+  void reply_to_append(RaftTurn& turn, const NodeId& leader, const AppendReply& reply);
+  void on_write_in_progress(RaftTurn& turn, const Message& message, const WriteInProgress& notice);
+  void cut_off(RaftTurn& turn, Index from);
+  Progress* hear(const RaftTurn& turn, const NodeId& peer);
+  void on_append_reply(RaftTurn& turn, const Message& message, const AppendReply& reply);
+  void advance_commit_by_quorum(RaftTurn& turn);
+  void advance_commit(RaftTurn& turn, Index to, std::string_view by);
+  void record_append(RaftTurn& turn,
+                     Position before,
+                     const std::string& op,
+                     std::string_view source);
+  void record_progress(RaftTurn& turn, const NodeId& peer, const Progress& progress);
 
   // snapshot.cpp
-  void on_install_reply(Turn& turn, const Message& message, const InstallReply& reply);
+  void on_install_reply(RaftTurn& turn, const Message& message, const InstallReply& reply);
 
   // read.cpp
   bool may_start_read_round() const;
-  void start_read_round(Turn& turn);
-  void ask_nearest(Turn& turn);
-  void confirm_reads(Turn& turn);
+  void start_read_round(RaftTurn& turn);
+  void ask_nearest(RaftTurn& turn);
+  void confirm_reads(RaftTurn& turn);
 
   // membership.cpp
-  void take_configuration(Turn& turn, const Entry& entry, std::string_view kind);
-  void roll_back_configurations(Turn& turn, Index from);
-  void settle_configurations(Turn& turn, Index old_commit);
-  void match_peers_to_configuration(Turn& turn, const Configuration& old);
-  void promote_learners(Turn& turn);
-  void look_for_dead(Turn& turn);
+  void take_configuration(RaftTurn& turn, const Entry& entry, std::string_view kind);
+  void roll_back_configurations(RaftTurn& turn, Index from);
+  void settle_configurations(RaftTurn& turn, Index old_commit);
+  void match_peers_to_configuration(RaftTurn& turn, const Configuration& old);
+  void promote_learners(RaftTurn& turn);
+  void look_for_dead(RaftTurn& turn);
   bool others_write_faster(Instant now) const;
-  void check_quorum(Turn& turn);
-  void pursue_transfer(Turn& turn);
+  void check_quorum(RaftTurn& turn);
+  void pursue_transfer(RaftTurn& turn);
   std::optional<NodeId> best_successor(Instant now, const std::set<NodeId>& except) const;
-  void seek_successor(Turn& turn);
+  void seek_successor(RaftTurn& turn);
 
   NodeId self_;
   DirectoryId directory_;
@@ -375,7 +403,8 @@ class Raft {
   KnownStarts met_;       // who was greeted last under each name
   Incarnation forgot_{};  // a start of ours that we do not know
   bool overruled_ = false;
-  const Options& options_;
+  const RaftOptions& options_;
+  CommandInspector commands_;
   EventRecorder& recorder_;
   Random random_;
 

@@ -9,7 +9,7 @@ namespace graftd {
 
 // §6.4. A read waits for a round of heartbeats that was sent after it was asked; all reads of a
 // batch share one round. While a round is under way, later ones gather for the next.
-std::uint64_t Raft::request_read(Turn& turn, const std::string& op) {
+std::uint64_t Raft::request_read(RaftTurn& turn, const std::string& op) {
   ensure(leads(), "only a leader confirms reads");
   const std::uint64_t id = ++reads_made_;
   leader_role().reads.push_back(id);
@@ -25,7 +25,7 @@ bool Raft::may_start_read_round() const {
   return leads_for_sure() && !leader_role().confirming && !leader_role().reads.empty();
 }
 
-void Raft::start_read_round(Turn& turn) {
+void Raft::start_read_round(RaftTurn& turn) {
   if (!may_start_read_round()) {
     return;
   }
@@ -40,7 +40,7 @@ void Raft::start_read_round(Turn& turn) {
 // A majority is enough, so of the others only as many are asked as make one with us: those that
 // answered last. Whoever else is woken works for nothing, a fifth of what a read costs three
 // servers. Where one of them does not answer, the next heartbeat asks all.
-void Raft::ask_nearest(Turn& turn) {
+void Raft::ask_nearest(RaftTurn& turn) {
   std::vector<std::pair<const NodeId, Progress>*> others;
   for (auto& peer : leader_role().peers) {
     if (configuration().is_voter(peer.first)) {
@@ -60,7 +60,7 @@ void Raft::ask_nearest(Turn& turn) {
 
 // An answer counts for a round only when it echoes its number, and answers of earlier terms have
 // been dropped (catalogue R3).
-void Raft::confirm_reads(Turn& turn) {
+void Raft::confirm_reads(RaftTurn& turn) {
   if (!leads() || !leader_role().confirming) {
     return;
   }

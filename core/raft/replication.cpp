@@ -1,5 +1,4 @@
 #include "core/ensure.hpp"
-#include "core/raft/entry_summary.hpp"
 #include "core/raft/progress.hpp"
 #include "core/raft/raft.hpp"
 
@@ -32,7 +31,7 @@ std::uint64_t weight_of_all(const std::vector<Entry>& entries) {
 
 }  // namespace
 
-Position Raft::propose(Turn& turn, Payload payload, const std::string& op) {
+Position Raft::propose(RaftTurn& turn, Payload payload, const std::string& op) {
   append_own(turn, std::move(payload), op, "propose");
   leader_role().proposed = true;
   leader_role().batch_cause = recorder_.cause();
@@ -41,7 +40,7 @@ Position Raft::propose(Turn& turn, Payload payload, const std::string& op) {
 
 // §10.2.2. One message for a batch, not for an entry: a message costs both sides much more than an
 // entry in it.
-void Raft::end_batch(Turn& turn) {
+void Raft::end_batch(RaftTurn& turn) {
   if (!leads()) {
     return;
   }
@@ -56,7 +55,10 @@ bool Raft::awaits_batch_end() const {
   return leads() && (leader_role().proposed || may_start_read_round());
 }
 
-void Raft::append_own(Turn& turn, Payload payload, const std::string& op, std::string_view source) {
+void Raft::append_own(RaftTurn& turn,
+                      Payload payload,
+                      const std::string& op,
+                      std::string_view source) {
   ensure(leads(), "only a leader appends of its own");
   const Position before = log_.last_position();
   Entry entry{.index = before.index.next(),
@@ -67,14 +69,14 @@ void Raft::append_own(Turn& turn, Payload payload, const std::string& op, std::s
   record_append(turn, before, op, source);
 }
 
-void Raft::store_entry(Turn& turn, Entry entry) {
+void Raft::store_entry(RaftTurn& turn, Entry entry) {
   write_since_ = write_since_.value_or(turn.now.mono);
   uncommitted_bytes_ += weight_of(entry);
   turn.out.write.entries.push_back(entry);
   log_.append(std::move(entry));
 }
 
-void Raft::record_append(Turn& turn,
+void Raft::record_append(RaftTurn& turn,
                          Position before,
                          const std::string& op,
                          std::string_view source) {
@@ -85,7 +87,7 @@ void Raft::record_append(Turn& turn,
       .first = before.index.next(), .prev = before.chain, .entries = {}, .source = source};
   std::uint64_t bytes = 0;
   for (Index i = before.index.next(); log_.holds(i); i = i.next()) {
-    appended.entries.push_back(summary_of(log_.at(i)));
+    appended.entries.push_back(commands_.summarize(log_.at(i)));
     appended.entries.back().op_id = op;
     bytes += weight_of(log_.at(i));
   }
@@ -93,20 +95,20 @@ void Raft::record_append(Turn& turn,
   recorder_.record(turn, event::LogPersist{.tip = log_.last_position(), .bytes = bytes});
 }
 
-void Raft::replicate(Turn& turn) {
+void Raft::replicate(RaftTurn& turn) {
   for (auto& [peer, progress] : leader_role().peers) {
     replicate_to(turn, peer, progress);
   }
 }
 
-void Raft::replicate_to(Turn& turn, const NodeId& peer, Progress& progress) {
+void Raft::replicate_to(RaftTurn& turn, const NodeId& peer, Progress& progress) {
   while (progress.next() <= log_.last_index() && progress.may_send(options_)) {
     send_append(turn, peer, progress, true);
   }
 }
 
 // A probe asks where the logs agree and carries one entry at most: it may well be refused.
-void Raft::send_append(Turn& turn, const NodeId& peer, Progress& progress, bool with_entries) {
+void Raft::send_append(RaftTurn& turn, const NodeId& peer, Progress& progress, bool with_entries) {
   std::optional<Position> prev = log_.position_at(progress.next().prev());
   if (!prev) {
     progress.await_snapshot();
@@ -133,7 +135,7 @@ void Raft::send_append(Turn& turn, const NodeId& peer, Progress& progress, bool 
   send(turn, peer, std::move(request), false);
 }
 
-void Raft::send_heartbeats(Turn& turn) {
+void Raft::send_heartbeats(RaftTurn& turn) {
   Leader& leader = leader_role();
   leader.heartbeat_due = turn.now.mono + options_.heartbeat_interval;
   for (auto& [peer, progress] : leader.peers) {
@@ -141,7 +143,7 @@ void Raft::send_heartbeats(Turn& turn) {
   }
 }
 
-void Raft::send_heartbeat(Turn& turn, const NodeId& peer, Progress& progress) {
+void Raft::send_heartbeat(RaftTurn& turn, const NodeId& peer, Progress& progress) {
   progress.allow_probe();
   if (progress.next() <= log_.last_index() && progress.may_send(options_)) {
     replicate_to(turn, peer, progress);
@@ -152,7 +154,7 @@ void Raft::send_heartbeat(Turn& turn, const NodeId& peer, Progress& progress) {
 
 // §3.5. Everything up to our commit index is the same in every leader's log to come, so it is
 // neither compared nor cut off, however late a message arrives (catalogue C3, C4).
-void Raft::on_append_request(Turn& turn, const Message& message, const AppendRequest& request) {
+void Raft::on_append_request(RaftTurn& turn, const Message& message, const AppendRequest& request) {
   see_leader(turn, message.from);
   leader_commit_.note(turn.now.mono, request.commit, options_.election_timeout);
   if (overrules(turn, message.from, request)) {
@@ -184,7 +186,7 @@ void Raft::on_append_request(Turn& turn, const Message& message, const AppendReq
   }
   // What nobody can read would stop each server that has it at each start.
   if (!std::ranges::all_of(request.entries,
-                           [](const Entry& entry) { return is_readable(entry.payload); })) {
+                           [this](const Entry& entry) { return is_readable(entry); })) {
     refuse(turn, message, "it brings an entry that this version cannot read");
     return;
   }
@@ -203,7 +205,7 @@ void Raft::on_append_request(Turn& turn, const Message& message, const AppendReq
                               .forgot = has_forgotten() ? forgot_ : Incarnation{}});
 }
 
-void Raft::reply_to_append(Turn& turn, const NodeId& leader, const AppendReply& reply) {
+void Raft::reply_to_append(RaftTurn& turn, const NodeId& leader, const AppendReply& reply) {
   const bool waits_for_disk = !is_durable(reply.accepted ? reply.match : Index{});
   const Duration waited = turn.now.mono - write_since_.value_or(turn.now.mono);
   if (waits_for_disk && waited > options_.heartbeat_interval && disk_space_ != DiskSpace::none &&
@@ -215,7 +217,9 @@ void Raft::reply_to_append(Turn& turn, const NodeId& leader, const AppendReply& 
 
 // The notice may confirm a read (§6.4): the sender was in our term after the round began, and that
 // needs nothing on its disk.
-void Raft::on_write_in_progress(Turn& turn, const Message& message, const WriteInProgress& notice) {
+void Raft::on_write_in_progress(RaftTurn& turn,
+                                const Message& message,
+                                const WriteInProgress& notice) {
   if (std::holds_alternative<Candidate>(role_) && configuration().is_voter(message.from)) {
     reset_election_timer(turn.now.mono);
   }
@@ -231,8 +235,13 @@ void Raft::on_write_in_progress(Turn& turn, const Message& message, const WriteI
   confirm_reads(turn);
 }
 
-void Raft::learn_commit(Turn& turn, Index committed) {
+void Raft::learn_commit(RaftTurn& turn, Index committed) {
   advance_commit(turn, std::min({committed, matched_, log_.last_index()}), "leader");
+}
+
+bool Raft::is_readable(const Entry& entry) const {
+  return holds_configuration(entry.payload) ? decode_configuration_entry(entry.payload).has_value()
+                                            : commands_.is_readable(entry.payload);
 }
 
 // Whether our term and the log up to here are on the disk already. Then an answer need not wait for
@@ -261,7 +270,7 @@ bool Raft::chain_is_whole(const AppendRequest& request) const {
   return true;
 }
 
-void Raft::accept_entries(Turn& turn, const AppendRequest& request) {
+void Raft::accept_entries(RaftTurn& turn, const AppendRequest& request) {
   const auto first_new = std::ranges::find_if(request.entries, [&](const Entry& entry) {
     return log_.term_at(entry.index) != entry.term && entry.index > commit_;
   });
@@ -281,7 +290,7 @@ void Raft::accept_entries(Turn& turn, const AppendRequest& request) {
   }
 }
 
-void Raft::cut_off(Turn& turn, Index from) {
+void Raft::cut_off(RaftTurn& turn, Index from) {
   ensure(!leads(), "a leader never removes entries of its own log");
   ensure(from > commit_, "committed entries stay");
   const Index old_last = log_.last_index();
@@ -298,7 +307,7 @@ void Raft::cut_off(Turn& turn, Index from) {
 }
 
 // Of a peer that has answered; nothing when that is no use to anybody any more.
-Progress* Raft::hear(const Turn& turn, const NodeId& peer) {
+Progress* Raft::hear(const RaftTurn& turn, const NodeId& peer) {
   if (!leads()) {
     return nullptr;
   }
@@ -312,7 +321,7 @@ Progress* Raft::hear(const Turn& turn, const NodeId& peer) {
   return &found->second;
 }
 
-void Raft::on_append_reply(Turn& turn, const Message& message, const AppendReply& reply) {
+void Raft::on_append_reply(RaftTurn& turn, const Message& message, const AppendReply& reply) {
   Progress* progress = hear(turn, message.from);
   if (progress == nullptr) {
     return;
@@ -356,7 +365,7 @@ void Raft::on_append_reply(Turn& turn, const Message& message, const AppendReply
 }
 
 // §3.6.2: only an entry of our own term is committed by counting (figure 3.7, catalogue C1).
-void Raft::advance_commit_by_quorum(Turn& turn) {
+void Raft::advance_commit_by_quorum(RaftTurn& turn) {
   std::vector<Index> reached;
   reached.reserve(configuration().members.size());
   for_each_voter([&](const Progress* peer) {
@@ -368,7 +377,7 @@ void Raft::advance_commit_by_quorum(Turn& turn) {
   }
 }
 
-void Raft::advance_commit(Turn& turn, Index to, std::string_view by) {
+void Raft::advance_commit(RaftTurn& turn, Index to, std::string_view by) {
   if (to <= commit_) {
     return;
   }
@@ -387,7 +396,7 @@ void Raft::advance_commit(Turn& turn, Index to, std::string_view by) {
   }
 }
 
-void Raft::record_progress(Turn& turn, const NodeId& peer, const Progress& progress) {
+void Raft::record_progress(RaftTurn& turn, const NodeId& peer, const Progress& progress) {
   if (!recorder_.full()) {
     return;
   }

@@ -13,8 +13,7 @@ constexpr std::uint64_t compacted_at_once_max = 1024;
 
 }  // namespace
 
-// Of the state after entry `applied`, but for what only the state machine knows.
-SnapshotHead Raft::head_at(Index applied) const {
+SnapshotMetadata Raft::snapshot_metadata_at(Index applied) const {
   const std::optional<Position> position = log_.position_at(applied);
   ensure(position.has_value(), "the log goes back to what is applied");
   const auto after = std::ranges::find_if(
@@ -23,9 +22,7 @@ SnapshotHead Raft::head_at(Index applied) const {
   const ConfigurationAt& in_force = *std::prev(after);
   return {.position = *position,
           .configuration_index = in_force.index,
-          .configuration = in_force.configuration,
-          .digest = {},
-          .revisions = {}};
+          .configuration = in_force.configuration};
 }
 
 // The state on the disk goes up to here, so that the log need not. A late report of an older one
@@ -40,7 +37,7 @@ void Raft::snapshot_written(Position position) {
 
 // One step a batch. `needed_after`: a follower that is being sent the state needs what follows it,
 // unless it takes so long that the log grows beyond all that was meant to be kept.
-void Raft::compact(Turn& turn, std::optional<Index> needed_after) {
+void Raft::compact(RaftTurn& turn, std::optional<Index> needed_after) {
   Index to = compact_to_;
   const std::uint64_t bytes_kept_max =
       10 * (options_.snapshot_bytes_max + options_.trailing_bytes_max);
@@ -72,12 +69,12 @@ std::vector<NodeId> Raft::peers_awaiting_snapshot() const {
 }
 
 // What is committed is no secret and promises nothing about our disk.
-void Raft::send_install(Turn& turn, const NodeId& peer, InstallRequest request) {
+void Raft::send_install(RaftTurn& turn, const NodeId& peer, InstallRequest request) {
   ensure(leads(), "only a leader sends its state");
   send(turn, peer, std::move(request), false);
 }
 
-void Raft::on_install_reply(Turn& turn, const Message& message, const InstallReply& reply) {
+void Raft::on_install_reply(RaftTurn& turn, const Message& message, const InstallReply& reply) {
   Progress* progress = hear(turn, message.from);
   // Beyond it: we were started again since we sent that state, and do not know yet how much is
   // committed. The answers to the next heartbeats tell the same.
@@ -93,7 +90,7 @@ void Raft::on_install_reply(Turn& turn, const Message& message, const InstallRep
 
 // ---- the follower's side ----
 
-void Raft::answer_install(Turn& turn, const NodeId& leader, InstallReply reply) {
+void Raft::answer_install(RaftTurn& turn, const NodeId& leader, InstallReply reply) {
   send(turn, leader, reply, true);
 }
 
@@ -104,7 +101,7 @@ bool Raft::contradicts(const Position& position) const {
 
 // Whether all up to `position` is here already, or could be committed with what is in the log
 // (figure 5.3, rule 6): then there is nothing to install.
-bool Raft::makes_superfluous(Turn& turn, const Position& position) {
+bool Raft::makes_superfluous(RaftTurn& turn, const Position& position) {
   if (position.index <= commit_) {
     ensure(!contradicts(position), "committed entries are the same everywhere");
     return true;
@@ -119,34 +116,37 @@ bool Raft::makes_superfluous(Turn& turn, const Position& position) {
 // Figure 5.3, rule 7: the log does not hold the last entry of the state, so nothing of it counts,
 // least of all a conflicting rest (catalogue S1) or a configuration that was never committed
 // (catalogue S7). The state is on our disk already, and the next write says so of the log.
-void Raft::take_installed(Turn& turn, const SnapshotHead& head, const NodeId& from) {
+void Raft::take_installed(RaftTurn& turn,
+                          const SnapshotMetadata& snapshot,
+                          Digest state_hash,
+                          const NodeId& from) {
   ensure(!leads(), "a leader has all that is committed");
-  ensure(head.position.index > commit_, "an installed state is newer than what is committed");
+  ensure(snapshot.position.index > commit_, "an installed state is newer than what is committed");
   const Index old_commit = commit_;
-  log_.reset(head.position);
-  turn.out.write.reset_to(head.position);
-  commit_ = head.position.index;
-  persisted_ = head.position.index;
-  compact_to_ = head.position.index;
-  snapshot_ = head.position;
+  log_.reset(snapshot.position);
+  turn.out.write.reset_to(snapshot.position);
+  commit_ = snapshot.position.index;
+  persisted_ = snapshot.position.index;
+  compact_to_ = snapshot.position.index;
+  snapshot_ = snapshot.position;
   uncommitted_bytes_ = 0;
   const std::vector<NodeId> old_voters = configuration().voters();
-  configurations_ = {{head.configuration_index, head.configuration, "snapshot"}};
+  configurations_ = {{snapshot.configuration_index, snapshot.configuration, "snapshot"}};
   recorder_.record(
       turn,
       event::SnapshotInstall{
-          .position = head.position, .state = head.digest, .from = from, .kept_suffix = false});
+          .position = snapshot.position, .state = state_hash, .from = from, .kept_suffix = false});
   recorder_.record(turn,
                    event::Commit{.from = old_commit,
                                  .to = commit_,
-                                 .chain = head.position.chain,
-                                 .term = head.position.term,
+                                 .chain = snapshot.position.chain,
+                                 .term = snapshot.position.term,
                                  .by = "snapshot"});
   recorder_.record(turn,
-                   event::ConfigurationChange{.index = head.configuration_index,
+                   event::ConfigurationChange{.index = snapshot.configuration_index,
                                               .kind = "snapshot",
                                               .phase = "committed",
-                                              .configuration = head.configuration,
+                                              .configuration = snapshot.configuration,
                                               .old_voters = old_voters});
   remember_members(turn);
 }

@@ -48,7 +48,7 @@ std::string_view Raft::flaw_of(const Message& message) const {
 // lost, but moves the server by a small part of that: who was away while the others went on follows
 // them all the same, and who was moved by a stranger stays within sight (catalogue V23). While a
 // leader is heard, only a member can be far ahead.
-bool Raft::refuse_far_term(Turn& turn, const Received& received) {
+bool Raft::refuse_far_term(RaftTurn& turn, const Received& received) {
   constexpr std::uint64_t middle = std::uint64_t{1} << 52;
   constexpr std::uint64_t elections_max = std::uint64_t{1} << 32;  // one a millisecond for 7 weeks
   constexpr std::uint64_t step = elections_max / 1024;
@@ -68,7 +68,7 @@ bool Raft::refuse_far_term(Turn& turn, const Received& received) {
   return true;
 }
 
-void Raft::refuse(Turn& turn, const Message& message, std::string_view flaw) {
+void Raft::refuse(RaftTurn& turn, const Message& message, std::string_view flaw) {
   ++refused_messages_;
   // Names that nobody has cost memory; who gives another one each time is told again.
   if (refused_.size() >= servers_remembered_max && !refused_.contains(message.from)) {

@@ -2,7 +2,7 @@
 
 #include "core/kv/command.hpp"
 #include "core/kv/leases.hpp"
-#include "core/raft/options.hpp"
+#include "core/replica/options.hpp"
 #include "core/types.hpp"
 
 #include <deque>
@@ -28,7 +28,7 @@ namespace graftd {
 // no log writes, apart from one after each election.
 class Lessor {
  public:
-  explicit Lessor(const Options& options) : options_(options) {}
+  explicit Lessor(const ReplicaOptions& options) : options_(options) {}
 
   // Starts the countdown. The caller leads and has applied all entries of earlier terms.
   void start(const Leases& leases, Instant now);
@@ -80,7 +80,7 @@ class Lessor {
   void restart(LeaseId id, Duration ttl);
   Duration check_interval() const;
 
-  const Options& options_;
+  const ReplicaOptions& options_;
   bool is_started_ = false;
   bool is_running_ = false;
   Instant advanced_at_;

@@ -3,6 +3,7 @@
 #include "core/ensure.hpp"
 #include "core/kv/snapshot.hpp"
 #include "core/overloaded.hpp"
+#include "core/replica/entry_summary.hpp"
 #include "core/replica/state.hpp"
 
 #include <algorithm>
@@ -20,7 +21,7 @@ Sessions recovered_sessions(const StateMachine& values, Snapshot& snapshot) {
 
 }  // namespace
 
-Replica::Replica(Identity identity, Options options, Recovered recovered, Moment now)
+Replica::Replica(Identity identity, ReplicaOptions options, Recovered recovered, Moment now)
     : state_(std::make_unique<State>(std::move(identity), options, std::move(recovered), now)) {}
 
 Replica::~Replica() = default;
@@ -79,20 +80,24 @@ Recovered bootstrap(const NodeId& node, const Member& member) {
               .chain = {},
               .payload = encode_command(ChangeConfiguration{std::move(configuration)})};
   entry.chain = chain_after({}, first, entry.payload);
-  return {.hard_state = {first, std::nullopt},
-          .base = {},
-          .entries = {std::move(entry)},
-          .snapshot = {}};
+  return {
+      RecoveredLog{.hard_state = {first, std::nullopt}, .base = {}, .entries = {std::move(entry)}}};
 }
 
-Replica::State::State(Identity who, Options wanted, Recovered recovered, Moment now)
+Replica::State::State(Identity who, ReplicaOptions wanted, Recovered recovered, Moment now)
     : identity(std::move(who)),
       options(wanted),
       recovered_term(recovered.hard_state.term),
       recorder(identity.node, identity.incarnation, options.trace),
       values(std::move(recovered.snapshot.values)),
       sessions(recovered_sessions(values, recovered.snapshot)),
-      raft(identity, options, std::move(recovered), now, recorder),
+      raft(identity,
+           options,
+           {.is_readable = is_readable, .summarize = summary_of},
+           std::move(static_cast<RecoveredLog&>(recovered)),
+           metadata_of(recovered.snapshot.head),
+           now,
+           recorder),
       applied(raft.commit()),
       snapshot_check_due(next_snapshot_check(now)),
       leader_lost_due(now.mono + 3 * options.election_timeout) {
@@ -120,6 +125,11 @@ void Replica::State::step(Turn& turn, Input& input) {
 
 void Replica::State::on_message(Turn& turn, Received& received) {
   const Message& message = received.message;
+  // A malformed message must have no effect, not even on the term, so it is decoded first.
+  std::optional<MessagePayload> payload = decode_payload(message.body);
+  if (!payload) {
+    return raft.refuse(turn, message, "malformed payload");
+  }
   if (!recorder.merge(message.hlc, turn.now.wall)) {
     tell_wrong_clock(turn, message);
   }
@@ -130,11 +140,15 @@ void Replica::State::on_message(Turn& turn, Received& received) {
     recovered_term = raft.term();  // it may have led until now, and taken any request
   }
   if (const auto* forward = std::get_if<ForwardRequest>(&message.body)) {
-    on_forward(turn, message, received.directory, *forward);
+    on_forward(turn,
+               message,
+               received.directory,
+               forward->timeout,
+               std::get<GuardedRequest>(std::move(*payload)));
   } else if (const auto* reply = std::get_if<ForwardReply>(&message.body)) {
-    on_forward_reply(turn, message, *reply);
-  } else if (auto* install = std::get_if<InstallRequest>(&received.message.body)) {
-    on_install_request(turn, message, std::move(*install));
+    on_forward_reply(turn, message, *reply, std::get<Outcome>(std::move(*payload)));
+  } else if (const auto* install = std::get_if<InstallRequest>(&message.body)) {
+    on_install_request(turn, message, *install, std::get<SnapshotChunk>(std::move(*payload)));
   } else if (const auto* installed = std::get_if<InstallReply>(&message.body)) {
     on_install_reply(turn, message, *installed);
   } else if (std::holds_alternative<AppendRequest>(message.body) && stand.leader == message.from) {
@@ -267,10 +281,12 @@ void Replica::State::settle(Turn& turn) {
 }
 
 SnapshotHead Replica::State::snapshot_head() const {
-  SnapshotHead head = raft.head_at(applied);
-  head.digest = state_digest();
-  head.revisions = values.revisions();
-  return head;
+  SnapshotMetadata metadata = raft.snapshot_metadata_at(applied);
+  return {.position = metadata.position,
+          .configuration_index = metadata.configuration_index,
+          .configuration = std::move(metadata.configuration),
+          .digest = state_digest(),
+          .revisions = values.revisions()};
 }
 
 // Both are sums over what they hold, so a state without sessions has the digest of its values.

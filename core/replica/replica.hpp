@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/raft/effects.hpp"
-#include "core/raft/options.hpp"
+#include "core/replica/effects.hpp"
+#include "core/replica/options.hpp"
 
 #include <memory>
 #include <vector>
@@ -13,7 +13,7 @@ namespace graftd {
 // cmd/node/node in the program, cmd/sim in the simulator.
 class Replica {
  public:
-  Replica(Identity identity, Options options, Recovered recovered, Moment now);
+  Replica(Identity identity, ReplicaOptions options, Recovered recovered, Moment now);
   ~Replica();
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;

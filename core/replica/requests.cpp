@@ -71,19 +71,20 @@ void Replica::State::on_client_request(Turn& turn, ClientRequest asked) {
 void Replica::State::on_forward(Turn& turn,
                                 const Message& message,
                                 DirectoryId directory,
-                                const ForwardRequest& forward) {
+                                Duration timeout,
+                                GuardedRequest&& forward) {
   const bool remembered = message.term > recovered_term;
   if (!remembered || !forwarded.take(message.from, directory, message.id)) {
     return;
   }
   WaitingRequest request{.id = {},
                          .origin = Origin{message.from, message.id},
-                         .request = forward.request,
+                         .request = std::move(forward.request),
                          .asked = turn.now.mono,
-                         .deadline = turn.now.mono + forward.timeout,
+                         .deadline = turn.now.mono + timeout,
                          .op = recorder.full() ? recorder.mid_of(message.from, message.id) : "",
                          .phase = phase::Queued{},
-                         .guard = forward.guard};
+                         .guard = std::move(forward.guard)};
   std::optional<Refused> refusal = refusal_of(request.request);
   const Ticket ticket = waiting.add(std::move(request));
   if (refusal) {
@@ -95,12 +96,13 @@ void Replica::State::on_forward(Turn& turn,
 
 void Replica::State::on_forward_reply(Turn& turn,
                                       const Message& message,
-                                      const ForwardReply& reply) {
+                                      const ForwardReply& reply,
+                                      Outcome&& outcome) {
   const std::optional<Ticket> ticket = waiting.forwarded_with(reply.request);
   if (!ticket) {
     return;
   }
-  const auto* refused = std::get_if<Refused>(&reply.outcome);
+  const auto* refused = std::get_if<Refused>(&outcome);
   if (refused != nullptr && refused->code == ErrorCode::not_leader) {
     // Surely not carried out, so it may be asked again: of the leader that is known by now, unless
     // that is who refused; then of whoever is heard leading next.
@@ -116,10 +118,10 @@ void Replica::State::on_forward_reply(Turn& turn,
   // A member does not receive the entry that removes it.
   const auto* removal = std::get_if<RemoveRequest>(&waiting.at(*ticket).request);
   if (reply.applied <= applied || (removal != nullptr && removal->id == identity.node)) {
-    return answer(turn, *ticket, reply.outcome);
+    return answer(turn, *ticket, std::move(outcome));
   }
   waiting.move_to(*ticket,
-                  phase::Applying{reply.applied, std::make_shared<Outcome>(reply.outcome)});
+                  phase::Applying{reply.applied, std::make_shared<Outcome>(std::move(outcome))});
 }
 
 // Without a leader, or during a snapshot transfer, catching up may take longer than a client waits.
@@ -151,10 +153,11 @@ void Replica::State::dispatch(Turn& turn, Ticket ticket) {
 
 void Replica::State::forward(Turn& turn, Ticket ticket, const NodeId& leader) {
   const WaitingRequest& request = waiting.at(ticket);
-  Message message = raft.make_message(
-      turn,
-      leader,
-      ForwardRequest{request.request, request.deadline - turn.now.mono, request.guard});
+  Message message =
+      raft.make_message(turn,
+                        leader,
+                        ForwardRequest{request.deadline - turn.now.mono,
+                                       encode_request(request.request, request.guard)});
   raft.record_send(turn, message);
   waiting.move_to(ticket, phase::Forwarded{leader, message.id});
   turn.out.early.push_back(std::move(message));
@@ -311,7 +314,7 @@ void Replica::State::answer(Turn& turn, Ticket ticket, Outcome outcome) {
     Message message =
         raft.make_message(turn,
                           request.origin->node,
-                          ForwardReply{request.origin->message, std::move(outcome), applied});
+                          ForwardReply{request.origin->message, applied, encode_outcome(outcome)});
     raft.record_send(turn, message);
     turn.out.early.push_back(std::move(message));
     return;

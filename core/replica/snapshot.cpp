@@ -102,7 +102,8 @@ void Replica::State::on_changes_written(Turn& turn,
 // S13): the leader may have sent it before we were started again, or another one did.
 void Replica::State::on_install_request(Turn& turn,
                                         const Message& message,
-                                        InstallRequest&& request) {
+                                        const InstallRequest& request,
+                                        SnapshotChunk&& chunk) {
   if (message.term != raft.term()) {
     return;  // answered already
   }
@@ -149,22 +150,22 @@ void Replica::State::on_install_request(Turn& turn,
     raft.answer_install(
         turn, message.from, {.transfer = request.transfer, .part = incoming->parts});
   } else if (!incoming->taken) {
-    take_part(turn, std::move(request));
+    take_part(turn, std::move(chunk));
   }
 }
 
-void Replica::State::take_part(Turn& turn, InstallRequest&& request) {
+void Replica::State::take_part(Turn& turn, SnapshotChunk&& chunk) {
   bool sound = true;
-  for (const Record& record : request.records) {
+  for (const Record& record : chunk.records) {
     sound = incoming->load(record) && sound;
   }
-  for (const Cell& cell : request.cells) {
+  for (const Cell& cell : chunk.cells) {
     incoming->values.load(cell.key, cell.versioned);
   }
-  if (request.head) {
-    sound = incoming->continue_history(request.head->revisions) && sound;
+  if (chunk.head) {
+    sound = incoming->continue_history(chunk.head->revisions) && sound;
     const Digest digest = graftd::state_digest(incoming->values, incoming->sessions);
-    sound = digest == request.head->digest && sound;
+    sound = digest == chunk.head->digest && sound;
   }
   if (!sound) {
     recorder.record(
@@ -173,16 +174,16 @@ void Replica::State::take_part(Turn& turn, InstallRequest&& request) {
                        .module = "snap",
                        .message = "received snapshot failed verification; requesting it again",
                        .details = {{"from", incoming->from.text}}});
-    raft.answer_install(turn, incoming->from, {.transfer = request.transfer, .part = 0});
+    raft.answer_install(turn, incoming->from, {.transfer = incoming->transfer, .part = 0});
     incoming.reset();
     return;
   }
-  incoming->head = request.head;
+  incoming->head = chunk.head;
   incoming->taken = true;
   SavePart part{.first = incoming->parts == 0,
-                .records = std::move(request.records),
-                .cells = std::move(request.cells),
-                .head = std::move(request.head)};
+                .records = std::move(chunk.records),
+                .cells = std::move(chunk.cells),
+                .head = std::move(chunk.head)};
   if (state_under_way) {
     incoming->waiting = std::move(part);
   } else {
@@ -227,7 +228,7 @@ void Replica::State::adopt_installed(Turn& turn, Incoming installed) {
     values.leases().go_on_from(installed.values.leases());
     values.history().go_on_from(installed.values.history(), head.revisions.revision);
   } else {
-    raft.take_installed(turn, head, installed.from);
+    raft.take_installed(turn, metadata_of(head), head.digest, installed.from);
     superseded.push_back(std::exchange(values, std::move(installed.values)));
     sessions = std::move(installed.sessions);
     session_clock.see(sessions.time_us(), turn.now.mono);
@@ -317,13 +318,9 @@ void Replica::State::pursue_installs(Turn& turn) {
       sending.records = records_of(values, sessions);
       sending.history = values.history().read_from_here(sending.head.revisions.revision);
       values.open_view(peer);
-      sending.under_way = {.transfer = sending.transfer,
-                           .part = 0,
-                           .position = sending.head.position,
-                           .records = {},
-                           .cells = {},
-                           .head = {}};
-      fill_part(peer, sending);
+      sending.under_way = {
+          .transfer = sending.transfer, .part = 0, .position = sending.head.position};
+      set_chunk(sending.under_way, next_chunk(peer, sending));
       send_part(turn, peer, sending);
     } else if (turn.now.mono - sending.sent >= options.election_timeout) {
       send_part(turn, peer, sending);
@@ -333,24 +330,23 @@ void Replica::State::pursue_installs(Turn& turn) {
 
 // Records first: a session keeps no old version of itself, so they take memory until they are sent.
 // Then the history, which is retained until it has been read.
-void Replica::State::fill_part(const NodeId& peer, Outgoing& sending) {
+SnapshotChunk Replica::State::next_chunk(const NodeId& peer, Outgoing& sending) {
   const std::uint64_t bytes_max = options.snapshot_part_bytes_max;
-  sending.under_way.records.clear();
-  sending.under_way.cells.clear();
+  SnapshotChunk chunk;
   std::uint64_t bytes = 0;
   for (; sending.records_taken < sending.records.size(); ++sending.records_taken) {
     Record& record = sending.records[sending.records_taken];
     const std::uint64_t weight = weight_of_record(record.name, record.bytes);
-    if (sending.under_way.records.size() >= records_at_least && bytes + weight > bytes_max) {
-      return;
+    if (chunk.records.size() >= records_at_least && bytes + weight > bytes_max) {
+      return chunk;
     }
     bytes += weight;
-    sending.under_way.records.push_back(std::move(record));
+    chunk.records.push_back(std::move(record));
   }
   sending.records = {};
   sending.records_taken = 0;
   if (bytes >= bytes_max) {
-    return;
+    return chunk;
   }
   // The end of the history shares a part with the first keys, so a small state takes one round
   // trip.
@@ -358,19 +354,20 @@ void Replica::State::fill_part(const NodeId& peer, Outgoing& sending) {
     if (values.history().needed_by(*sending.history) > sending.history->up_to) {
       sending.history.reset();
     } else if (with_history >= bytes_max) {
-      return;
+      return chunk;
     } else {
       History::Page page = values.history().read(*sending.history).value();
       with_history += page.bytes.size();
-      sending.under_way.records.push_back(record_of(std::move(page)));
+      chunk.records.push_back(record_of(std::move(page)));
     }
   }
   for (auto& [key, version] : values.read_view(peer, bytes_max - bytes)) {
-    sending.under_way.cells.push_back({key, std::move(*version)});
+    chunk.cells.push_back({key, std::move(*version)});
   }
   if (values.view_is_read(peer)) {
-    sending.under_way.head = sending.head;
+    chunk.head = sending.head;
   }
+  return chunk;
 }
 
 void Replica::State::send_part(Turn& turn, const NodeId& peer, Outgoing& sending) {
@@ -391,9 +388,9 @@ void Replica::State::on_install_reply(Turn& turn,
     values.close_view(message.from);
     outgoing.erase(found);
     catching_up.insert(message.from);
-  } else if (reply.part == sending.under_way.part + 1 && !sending.under_way.head) {
+  } else if (reply.part == sending.under_way.part + 1 && !sending.under_way.done) {
     ++sending.under_way.part;
-    fill_part(message.from, sending);
+    set_chunk(sending.under_way, next_chunk(message.from, sending));
     send_part(turn, message.from, sending);
   } else if (reply.part == 0 && sending.under_way.part > 0) {
     // The receiver has nothing of it: from the beginning, and as the state is now (catalogue S10).

@@ -4,6 +4,7 @@
 #include "core/kv/state_machine.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/leases.hpp"
+#include "core/replica/payloads.hpp"
 #include "core/replica/pending.hpp"
 #include "core/replica/replica.hpp"
 #include "core/replica/watches.hpp"
@@ -100,7 +101,7 @@ class RevisionTimes {
 
 // What Replica is made of: Raft below, the key-values above, and the requests in between.
 struct Replica::State {
-  State(Identity who, Options wanted, Recovered recovered, Moment now);
+  State(Identity who, ReplicaOptions wanted, Recovered recovered, Moment now);
 
   // replica.cpp
   void step(Turn& turn, Input& input);
@@ -132,8 +133,12 @@ struct Replica::State {
   void on_forward(Turn& turn,
                   const Message& message,
                   DirectoryId directory,
-                  const ForwardRequest& forward);
-  void on_forward_reply(Turn& turn, const Message& message, const ForwardReply& reply);
+                  Duration timeout,
+                  GuardedRequest&& forward);
+  void on_forward_reply(Turn& turn,
+                        const Message& message,
+                        const ForwardReply& reply,
+                        Outcome&& outcome);
   void dispatch(Turn& turn, Ticket ticket);
   void forward(Turn& turn, Ticket ticket, const NodeId& leader);
   void lead(Turn& turn, Ticket ticket);
@@ -158,8 +163,11 @@ struct Replica::State {
   void record_answer(Turn& turn, const WaitingRequest& request, const Outcome& outcome);
 
   // snapshot.cpp
-  void on_install_request(Turn& turn, const Message& message, InstallRequest&& request);
-  void take_part(Turn& turn, InstallRequest&& request);
+  void on_install_request(Turn& turn,
+                          const Message& message,
+                          const InstallRequest& request,
+                          SnapshotChunk&& chunk);
+  void take_part(Turn& turn, SnapshotChunk&& chunk);
   void on_install_reply(Turn& turn, const Message& message, const InstallReply& reply);
   void on_state_written(Turn& turn, const StateWritten& written);
   void on_changes_written(Turn& turn, const SavedChanges& saved, const StateWritten& written);
@@ -173,7 +181,7 @@ struct Replica::State {
   bool snapshot_is_due(const Moment& now);
   void save_changes(Turn& turn);
   void pursue_installs(Turn& turn);
-  void fill_part(const NodeId& peer, Outgoing& sending);
+  SnapshotChunk next_chunk(const NodeId& peer, Outgoing& sending);
   void send_part(Turn& turn, const NodeId& peer, Outgoing& sending);
   std::optional<Index> needed_by_followers(Instant now);
   Revision history_needed_by_followers(Instant now) const;
@@ -223,7 +231,7 @@ struct Replica::State {
 
   Identity identity;
   Digest cluster_hash = digest_of(identity.cluster.text);
-  Options options;
+  ReplicaOptions options;
   Term recovered_term;  // what was forwarded to it up to then is not remembered
   EventRecorder recorder;
   StateMachine values;

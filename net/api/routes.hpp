@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/request.hpp"
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "core/types.hpp"
 #include "net/auth/required_permission.hpp"
 #include "net/http/message.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "net/auth/auth_service.hpp"
 
 #include <cstddef>

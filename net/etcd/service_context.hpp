@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "net/auth/authorizer.hpp"
 #include "net/grpc/call.hpp"
 

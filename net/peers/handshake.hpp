@@ -60,11 +60,6 @@ struct Refusal {
   Verdict verdict = Verdict::refused;
 };
 
-// What the stream is spoken in by a server that knows `theirs` at best.
-constexpr std::uint8_t common_version(std::uint8_t theirs) {
-  return std::min(theirs, wire_version);
-}
-
 // Longest greeting or answer: whoever sends more is not a peer.
 constexpr std::size_t greeting_bytes_max = 16384;
 

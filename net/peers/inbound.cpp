@@ -80,8 +80,7 @@ void InboundLink::took_frame(std::string_view payload) {
     }
     return;
   }
-  auto message =
-      decode_message(payload, greeting_.node, own_.node, common_version(greeting_.speaks));
+  auto message = decode_message(payload, greeting_.node, own_.node);
   if (!message) {
     return broke("the peer sent an invalid message");
   }
@@ -98,7 +97,6 @@ void InboundLink::took_greeting(std::string_view payload) {
                    .directory = own_.directory});
   }
   const auto& greeting = std::get<Greeting>(decoded);
-  queue_.speak(common_version(greeting.speaks));
   if (const std::string doubt = stream_->doubt_of(greeting.node); !doubt.empty()) {
     handlers_.on_unproven(doubt);
     return answer({.verdict = Verdict::refused, .refusal = doubt, .node = own_.node});

@@ -216,7 +216,7 @@ void OutboundLink::took_frame(std::string_view payload) {
     }
     return;
   }
-  auto message = decode_message(payload, peer_, own_.node, queue_.version());
+  auto message = decode_message(payload, peer_, own_.node);
   if (!message) {
     return broke("the peer sent an invalid message");
   }
@@ -236,7 +236,6 @@ void OutboundLink::took_answer(std::string_view payload) {
   if (!doubt.empty()) {
     return fail(doubt, true);
   }
-  queue_.speak(common_version(answer->speaks));
   if (!answer->accepted()) {
     const std::uint64_t attempt = attempt_;
     handlers_.on_answer(*answer);

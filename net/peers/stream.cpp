@@ -41,7 +41,6 @@ template <int Level, int Name>
 using IntegerOption = boost::asio::detail::socket_option::integer<Level, Name>;
 
 constexpr std::size_t message_overhead_bytes = 128;
-constexpr std::size_t pair_overhead_bytes = 32;
 
 std::size_t body_weight(const AppendRequest& it) {
   std::size_t bytes = 0;
@@ -49,56 +48,6 @@ std::size_t body_weight(const AppendRequest& it) {
     bytes += weight_of(entry);
   }
   return bytes;
-}
-
-std::size_t body_weight(const std::vector<Cell>& cells) {
-  std::size_t bytes = 0;
-  for (const Cell& cell : cells) {
-    bytes += cell.key.size() + cell.versioned.value.size() + pair_overhead_bytes;
-  }
-  return bytes;
-}
-
-std::size_t body_weight(const InstallRequest& it) {
-  std::size_t bytes = body_weight(it.cells);
-  for (const Record& record : it.records) {
-    bytes += record.name.size() + record.bytes.size() + pair_overhead_bytes;
-  }
-  return bytes;
-}
-
-std::size_t body_weight(const Decision& it) {
-  std::size_t bytes = 0;
-  for (const OperationResult& result : it.results) {
-    if (const auto* listing = std::get_if<Listing>(&result)) {
-      bytes += body_weight(listing->cells);
-    } else if (const auto* inner = std::get_if<InnerDecision>(&result)) {
-      bytes += body_weight(inner->one.front());
-    }
-  }
-  return bytes;
-}
-
-std::size_t body_weight(const LeasesReport& it) {
-  std::size_t bytes = 0;
-  for (const LeaseReport& lease : it.leases) {
-    bytes += pair_overhead_bytes;
-    for (const std::string& key : lease.keys) {
-      bytes += key.size() + pair_overhead_bytes;
-    }
-  }
-  return bytes;
-}
-
-std::size_t body_weight(const ForwardReply& reply) {
-  return std::visit(overloaded{
-                        [](const Found& it) { return it.value.size(); },
-                        [](const Listed& it) { return body_weight(it.listing.cells); },
-                        [](const Decided& it) { return body_weight(it.decision); },
-                        [](const LeasesReport& it) { return body_weight(it); },
-                        [](const auto&) { return std::size_t{0}; },
-                    },
-                    reply.outcome);
 }
 
 }  // namespace
@@ -232,15 +181,14 @@ void PeerStream::close() {
 
 std::size_t weight_of(const Message& message) {
   return message_overhead_bytes +
-         std::visit(
-             overloaded{
-                 [](const AppendRequest& it) { return body_weight(it); },
-                 [](const InstallRequest& it) { return body_weight(it); },
-                 [](const ForwardRequest& it) -> std::size_t { return weight_of(it.request); },
-                 [](const ForwardReply& it) { return body_weight(it); },
-                 [](const auto&) { return std::size_t{0}; },
-             },
-             message.body);
+         std::visit(overloaded{
+                        [](const AppendRequest& it) { return body_weight(it); },
+                        [](const InstallRequest& it) { return it.data.size(); },
+                        [](const ForwardRequest& it) { return it.data.size(); },
+                        [](const ForwardReply& it) { return it.data.size(); },
+                        [](const auto&) { return std::size_t{0}; },
+                    },
+                    message.body);
 }
 
 bool PeerQueue::push(Message& message) {
@@ -258,7 +206,7 @@ void PeerQueue::encode(std::string& out, std::size_t bytes_max) {
   out += std::exchange(news_, {});
   while (!messages_.empty() && out.size() < bytes_max) {
     const std::size_t start = begin_frame(out);
-    encode_message(messages_.front(), out, version_);
+    encode_message(messages_.front(), out);
     finish_frame(out, start);
     bytes_ -= weight_of(messages_.front());
     messages_.pop_front();

@@ -88,11 +88,6 @@ class PeerQueue {
   // False, and the message untouched, when the queue is full. An empty queue takes any message.
   bool push(Message& message);
 
-  // What the other end of the stream speaks.
-  void speak(std::uint8_t version) { version_ = version; }
-
-  std::uint8_t version() const { return version_; }
-
   // A whole frame that leaves before all messages; a newer one takes the place of an older.
   void set_news(std::string frame) { news_ = std::move(frame); }
 
@@ -107,7 +102,6 @@ class PeerQueue {
   std::size_t bytes_ = 0;
   std::deque<Message> messages_;
   std::string news_;
-  std::uint8_t version_ = wire_version;
 };
 
 }  // namespace graftd

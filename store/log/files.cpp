@@ -124,11 +124,11 @@ std::unique_ptr<CheckedLog> open_database(const DataDirectory& directory) {
 
 }  // namespace
 
-Position end_of(const Recovered& recovered) {
+Position end_of(const RecoveredLog& recovered) {
   return recovered.entries.empty() ? recovered.base : position_of(recovered.entries.back());
 }
 
-void make_log_file(DataDirectory& directory, const Identity& identity, const Recovered& first) {
+void make_log_file(DataDirectory& directory, const Identity& identity, const RecoveredLog& first) {
   make_database(
       directory, "raft.db", [&](Database& database) { create_tables(database, identity, first); });
 }
@@ -184,7 +184,7 @@ void count_start(DataDirectory& directory, CheckedLog& log, Incarnation before) 
     identity.incarnation = std::max(identity.incarnation, before).next();
     identity.starts.insert(identity.starts.begin(), identity.incarnation);
     identity.starts.resize(std::min(identity.starts.size(), starts_told_max));
-    const Recovered& recovered = log.stored.recovered;
+    const RecoveredLog& recovered = log.stored.recovered;
     Transaction transaction(log.database);
     rewrite_rows(log.statements,
                  identity,

@@ -29,7 +29,7 @@ std::string encode_mark(const DirectoryMark& mark);
 // Nothing unless the bytes are whole and of our format.
 std::optional<DirectoryMark> decode_mark(std::string_view bytes);
 
-Position end_of(const Recovered& recovered);
+Position end_of(const RecoveredLog& recovered);
 
 // The log after all checks; nothing has been written yet. The statements point into it.
 struct CheckedLog {
@@ -46,7 +46,7 @@ struct CheckedLog {
 };
 
 // raft.db, complete and durable, or none: it gets its name last.
-void make_log_file(DataDirectory& directory, const Identity& identity, const Recovered& first);
+void make_log_file(DataDirectory& directory, const Identity& identity, const RecoveredLog& first);
 
 // Whose directory it is, by its mark. StoreError when it is nobody's.
 NodeId node_in(const DataDirectory& directory);

@@ -32,7 +32,7 @@ struct LogStore::State {
   // Runs after everything has been checked.
   State(DataDirectory& directory_, std::unique_ptr<CheckedLog> log_)
       : directory(directory_), log(std::move(log_)) {
-    const Recovered& recovered = log->stored.recovered;
+    const RecoveredLog& recovered = log->stored.recovered;
     row = {.hard_state = recovered.hard_state, .end = end_of(recovered)};
     base = recovered.base;
   }
@@ -212,7 +212,7 @@ bool LogStore::exists(const DataDirectory& directory) {
 
 NodeId LogStore::held_node(const DataDirectory& directory) { return node_in(directory); }
 
-LogStore LogStore::create(DataDirectory& directory, Identity identity, const Recovered& first) {
+LogStore LogStore::create(DataDirectory& directory, Identity identity, const RecoveredLog& first) {
   const Incarnation before = std::exchange(identity.incarnation, Incarnation{});
   make_log_file(directory, identity, first);
   return open(directory, identity.node, before);
@@ -234,12 +234,12 @@ const Identity& LogStore::identity() const { return state_->identity(); }
 
 Position LogStore::base() const { return state_->base; }
 
-Recovered LogStore::take_recovered() {
-  return std::exchange(state_->log->stored.recovered, Recovered());
+RecoveredLog LogStore::take_recovered() {
+  return std::exchange(state_->log->stored.recovered, RecoveredLog());
 }
 
 void LogStore::go_on_from(const Position& end) {
-  Recovered& recovered = state_->log->stored.recovered;
+  RecoveredLog& recovered = state_->log->stored.recovered;
   std::optional<Position> ours;
   if (end.index == recovered.base.index) {
     ours = recovered.base;
@@ -293,7 +293,7 @@ std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster,
   } catch (const std::exception& error) {
     stop_on_failed_write(state_->path(), error);
   }
-  Recovered& recovered = state_->log->stored.recovered;
+  RecoveredLog& recovered = state_->log->stored.recovered;
   recovered.hard_state = hard_state;
   recovered.entries.insert(recovered.entries.end(), entries.begin(), entries.end());
   return last;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/command.hpp"
 #include "core/raft/effects.hpp"
 #include "store/data_directory.hpp"
 
@@ -32,7 +33,7 @@ class LogStore {
   // First start. `identity.incarnation` is counted up from what is given; the cluster is empty for
   // a node that has yet to join one. All or nothing: a crash on the way leaves no initialised
   // directory.
-  static LogStore create(DataDirectory& directory, Identity identity, const Recovered& first);
+  static LogStore create(DataDirectory& directory, Identity identity, const RecoveredLog& first);
   // Later starts: checks everything, then counts the incarnation up, to one later than `before`.
   static LogStore open(DataDirectory& directory,
                        const NodeId& expected_node,
@@ -50,7 +51,7 @@ class LogStore {
   // leaves when a state that a leader sent has come to the disk and the log has not been dropped.
   void go_on_from(const Position& end);
   // Once, before the first write; without a state.
-  Recovered take_recovered();
+  RecoveredLog take_recovered();
 
   // Until take_recovered(): whether it ever held an entry.
   bool was_member() const;

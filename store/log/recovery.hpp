@@ -8,7 +8,7 @@ namespace graftd {
 
 struct StoredLog {
   Identity identity;
-  Recovered recovered;
+  RecoveredLog recovered;
 };
 
 // Ours, of this format, with our tables and no others.

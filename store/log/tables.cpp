@@ -80,7 +80,7 @@ std::string schema_of(Database& database) {
   return all;
 }
 
-void create_tables(Database& database, const Identity& identity, const Recovered& first) {
+void create_tables(Database& database, const Identity& identity, const RecoveredLog& first) {
   Transaction transaction(database);
   database.execute("PRAGMA application_id=" + std::to_string(log_application_id));
   database.execute("PRAGMA user_version=" + std::to_string(log_format));

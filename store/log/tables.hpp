@@ -15,7 +15,7 @@ constexpr std::int64_t log_format = 2;
 constexpr std::int64_t log_application_id = 0x67726674;
 
 // An empty log of this identity. One transaction; `database` must be an empty file.
-void create_tables(Database& database, const Identity& identity, const Recovered& first);
+void create_tables(Database& database, const Identity& identity, const RecoveredLog& first);
 
 // The state row: hard state, and where the log ends, so that a log that lost its tail is not
 // taken for a shorter one.

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/command.hpp"
-#include "core/raft/effects.hpp"
+#include "core/kv/snapshot.hpp"
 #include "store/state/tables.hpp"
 
 #include <cstdint>

@@ -332,11 +332,7 @@ bool StateStore::tidy(std::size_t runs) {
   }
 }
 
-Recovered Stores::take_recovered() {
-  Recovered recovered = log.take_recovered();
-  recovered.snapshot = std::move(snapshot);
-  return recovered;
-}
+Recovered Stores::take_recovered() { return {log.take_recovered(), std::move(snapshot)}; }
 
 Stores with_state(DataDirectory& directory, LogStore log) {
   StateStore state = StateStore::open(directory, log.identity(), log.base());

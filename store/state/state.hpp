@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/raft/effects.hpp"
+#include "core/replica/effects.hpp"
 #include "store/data_directory.hpp"
 #include "store/log/log.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/command.hpp"
-#include "core/raft/effects.hpp"
+#include "core/kv/snapshot.hpp"
 #include "store/sqlite.hpp"
 
 #include <cstdint>

@@ -49,7 +49,7 @@ void append_to_log(benchmark::State& state) {
   LogStore log = LogStore::create(
       directory,
       {.cluster = {"bench"}, .node = {"node0"}, .directory = random_directory_id()},
-      Recovered());
+      RecoveredLog());
   std::deque<Position> ends = {Position{}};
   for (auto _ : state) {
     state.PauseTiming();

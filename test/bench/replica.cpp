@@ -13,7 +13,7 @@ namespace {
 // From the requests to the answers on three servers: proposed, appended, committed, applied.
 void put_on_three(benchmark::State& state, Trace trace) {
   const auto batch = static_cast<std::size_t>(state.range(0));
-  Options options;
+  ReplicaOptions options;
   options.trace = trace;
   Trio trio(options);
   const std::string value(static_cast<std::size_t>(state.range(1)), 'v');

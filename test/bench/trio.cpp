@@ -32,12 +32,12 @@ Recovered founded(std::size_t servers) {
               .payload = encode_command(ChangeConfiguration{std::move(configuration)})};
   first.chain = chain_after({}, first.term, first.payload);
   return {
-      .hard_state = {{1}, std::nullopt}, .base = {}, .entries = {std::move(first)}, .snapshot = {}};
+      RecoveredLog{.hard_state = {{1}, std::nullopt}, .base = {}, .entries = {std::move(first)}}};
 }
 
 }  // namespace
 
-Trio::Trio(const Options& options) : now_{Instant{}, WallInstant(Duration(1'000'000))} {
+Trio::Trio(const ReplicaOptions& options) : now_{Instant{}, WallInstant(Duration(1'000'000))} {
   for (std::size_t server = 0; server < servers; ++server) {
     replicas_[server] = std::make_unique<Replica>(Identity{.cluster = {"bench"},
                                                            .node = node(server),

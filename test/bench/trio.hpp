@@ -14,7 +14,7 @@ namespace graftd::bench {
 // the time stands still once the first one leads. So what a benchmark sees of it is the core alone.
 class Trio {
  public:
-  explicit Trio(const Options& options);
+  explicit Trio(const ReplicaOptions& options);
 
   // A batch of requests to the leader, until nothing moves any more. Returns the answers.
   std::size_t ask(std::vector<Request> requests);

@@ -44,7 +44,8 @@ std::string payload_at(Index index, Term term) {
 }
 
 Recovered content_of(const Configuration& members, Term term, const std::vector<Term>& terms) {
-  Recovered content{.hard_state = {term, std::nullopt}, .base = {}, .entries = {}, .snapshot = {}};
+  Recovered content;
+  content.hard_state.term = term;
   content.entries.push_back(entry_after({}, {1}, encode_command(ChangeConfiguration{members})));
   for (const Term of_entry : terms) {
     const Position last = position_of(content.entries.back());
@@ -290,17 +291,17 @@ void Commands::make_log(const Words& words) {
 }
 
 void Commands::set_option(const std::string& name, std::uint64_t value) {
-  static const std::map<std::string_view, std::uint64_t Options::*> numbers = {
-      {"append_bytes_max", &Options::append_bytes_max},
-      {"append_entries_max", &Options::append_entries_max},
-      {"history_bytes_max", &Options::history_bytes_max},
-      {"inflight_messages_max", &Options::inflight_messages_max},
-      {"promote_lag_max", &Options::promote_lag_max},
-      {"sessions_max", &Options::sessions_max},
-      {"snapshot_bytes_max", &Options::snapshot_bytes_max},
-      {"snapshot_part_bytes_max", &Options::snapshot_part_bytes_max},
-      {"trailing_logs", &Options::trailing_logs},
-      {"uncommitted_bytes_max", &Options::uncommitted_bytes_max},
+  static const std::map<std::string_view, std::uint64_t ReplicaOptions::*> numbers = {
+      {"append_bytes_max", &ReplicaOptions::append_bytes_max},
+      {"append_entries_max", &ReplicaOptions::append_entries_max},
+      {"history_bytes_max", &ReplicaOptions::history_bytes_max},
+      {"inflight_messages_max", &ReplicaOptions::inflight_messages_max},
+      {"promote_lag_max", &ReplicaOptions::promote_lag_max},
+      {"sessions_max", &ReplicaOptions::sessions_max},
+      {"snapshot_bytes_max", &ReplicaOptions::snapshot_bytes_max},
+      {"snapshot_part_bytes_max", &ReplicaOptions::snapshot_part_bytes_max},
+      {"trailing_logs", &ReplicaOptions::trailing_logs},
+      {"uncommitted_bytes_max", &ReplicaOptions::uncommitted_bytes_max},
   };
   if (const auto number = numbers.find(name); number != numbers.end()) {
     stage_.options.*number->second = value;

@@ -16,7 +16,7 @@ namespace graftd::scenarios {
 //   log n0 8 1 1 4             a server's disk: its term, and the terms of its entries after the
 //                              first one, which holds the members named in `members`
 //   members n0 n1 n2=learner   for `log`
-//   option NAME VALUE          of core/raft/options.hpp, for servers that start later
+//   option NAME VALUE          of core/replica/options.hpp, for servers that start later
 //   tick n0                    its clock goes to its next deadline
 //   sleep n0 500               its clock goes on, without a tick; `sleep * 500`: all clocks
 //   wait n0 500                its clock goes on, with the ticks that fall due; or `wait * 500`

@@ -25,7 +25,7 @@ class Stage {
     DirectoryId expected;
   };
 
-  Options options;  // of servers that start from now on
+  ReplicaOptions options;  // of servers that start from now on
 
   // No servers; the next ones never met those that there were.
   void clear();

@@ -34,7 +34,7 @@ struct Machine {
   LogStore start() {
     return LogStore::exists(directory)
                ? LogStore::open(directory, {"n0"}, {})
-               : LogStore::create(directory, {{"c"}, {"n0"}, {7}, {0}}, Recovered{});
+               : LogStore::create(directory, {{"c"}, {"n0"}, {7}, {0}}, RecoveredLog{});
   }
 
   MemoryDisk disk;
@@ -70,7 +70,7 @@ TEST_CASE("D4: a node starts after cuts that each tore a shorter write" *
     for (const int entries : {300, 100, 40, 40, 20, 20, 1}) {
       {
         LogStore log = machine.start();
-        const Recovered recovered = log.take_recovered();
+        const RecoveredLog recovered = log.take_recovered();
         const Position end =
             recovered.entries.empty() ? Position{} : position_of(recovered.entries.back());
         machine.disk.end_at(1 + chance.below(8 + static_cast<std::uint64_t>(entries) / 6));

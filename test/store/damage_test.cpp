@@ -47,9 +47,7 @@ Contents read_contents(const std::string& path) {
   LogStore log = LogStore::open(directory, node0);
   StateStore state = StateStore::open(directory, log.identity(), log.base());
   Snapshot snapshot = state.take_recovered();
-  Recovered recovered = log.take_recovered();
-  recovered.snapshot = std::move(snapshot);
-  return contents_of(recovered);
+  return contents_of({log.take_recovered(), std::move(snapshot)});
 }
 
 // The files of a life after each of its steps, as a crash would leave them, and what is in them.
@@ -67,11 +65,10 @@ Album album_of_a_life() {
   const auto take_picture = [&] {
     album.files.push_back(files_in(scratch / "data"));
     sim::Disk disk = disk_after(script, album.contents.size());
-    Recovered then{.hard_state = disk.hard_state(),
-                   .base = disk.base(),
-                   .entries = {disk.entries().begin(), disk.entries().end()},
-                   .snapshot = {}};
-    then.snapshot = disk.recover().snapshot;
+    Recovered then{RecoveredLog{.hard_state = disk.hard_state(),
+                                .base = disk.base(),
+                                .entries = {disk.entries().begin(), disk.entries().end()}},
+                   disk.recover().snapshot};
     album.contents.push_back(contents_of(then));
   };
   take_picture();

@@ -132,7 +132,7 @@ TEST_CASE("a symbolic link above the directory is no harm") {
   std::filesystem::create_directory(scratch / "real");
   std::filesystem::create_symlink(scratch / "real", scratch / "link");
   DataDirectory directory(scratch / "link/data");
-  LogStore::create(directory, new_identity("node0"), Recovered());
+  LogStore::create(directory, new_identity("node0"), RecoveredLog());
   CHECK(std::filesystem::exists(scratch / "real/data/raft.db"));
 }
 

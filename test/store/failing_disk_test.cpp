@@ -36,7 +36,7 @@ Write some_batch(const Model& model, std::uint64_t number) {
 LogStore start(DataDirectory& directory) {
   return LogStore::exists(directory)
              ? LogStore::open(directory, node0)
-             : LogStore::create(directory, new_identity("node0"), Recovered());
+             : LogStore::create(directory, new_identity("node0"), RecoveredLog());
 }
 
 // Reports each durable batch, and never one after the disk has failed.

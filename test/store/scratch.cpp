@@ -143,7 +143,7 @@ void Model::apply(const Write& write) {
   hard_state = write.hard_state.value_or(hard_state);
 }
 
-Model model_of(const Recovered& recovered) { return {recovered.hard_state, recovered.entries}; }
+Model model_of(const RecoveredLog& recovered) { return {recovered.hard_state, recovered.entries}; }
 
 Write random_write(const Model& model, Random& random, std::size_t payload_bytes_max) {
   Write write;

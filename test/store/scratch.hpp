@@ -63,7 +63,7 @@ struct Model {
   bool operator==(const Model&) const = default;
 };
 
-Model model_of(const Recovered& recovered);
+Model model_of(const RecoveredLog& recovered);
 // Some truncation, some entries, sometimes term and vote: drawn from `random`.
 Write random_write(const Model& model, Random& random, std::size_t payload_bytes_max);
 

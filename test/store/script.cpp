@@ -198,7 +198,7 @@ sim::Disk disk_after(const std::vector<Step>& script, std::size_t steps) {
 Stores open_stores(DataDirectory& directory) {
   LogStore log = LogStore::exists(directory)
                      ? LogStore::open(directory, node0)
-                     : LogStore::create(directory, new_identity("node0"), Recovered());
+                     : LogStore::create(directory, new_identity("node0"), RecoveredLog());
   return with_state(directory, std::move(log));
 }
 

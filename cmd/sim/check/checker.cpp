@@ -3,6 +3,7 @@
 #include "cmd/sim/output/describe.hpp"
 #include "cmd/sim/violation.hpp"
 #include "core/raft/progress.hpp"
+#include "core/replica/payloads.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -259,8 +260,8 @@ void Checker::check_body(const Node& node, const Message& message, const Install
   require(canon_.position_at(it.position.index) == it.position,
           "only what is committed is sent as a state",
           [&] { return describe(message); });
-  if (it.head) {
-    check_head(node, *it.head);
+  if (it.done) {
+    check_head(node, *std::get<SnapshotChunk>(decode_payload(message.body).value()).head);
   }
 }
 

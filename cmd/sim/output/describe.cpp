@@ -2,6 +2,7 @@
 
 #include "core/kv/command.hpp"
 #include "core/overloaded.hpp"
+#include "core/replica/payloads.hpp"
 
 namespace graftd::sim {
 
@@ -151,15 +152,22 @@ std::string describe_body(const AppendReply& it) {
   return it.round == 0 ? text : text + " round " + std::to_string(it.round);
 }
 
+// Simulated messages, even forged ones, have well-formed payloads.
+template <class Decoded>
+Decoded payload_of(const MessageBody& body) {
+  return std::get<Decoded>(decode_payload(body).value());
+}
+
 std::string describe_body(const InstallRequest& it) {
+  const auto chunk = payload_of<SnapshotChunk>(it);
   std::string text = "state at " + at(it.position.index, it.position.term) + " part " +
-                     std::to_string(it.part) + (it.head ? ", the last:" : ":");
+                     std::to_string(it.part) + (it.done ? ", the last:" : ":");
   const auto sessions = std::ranges::count_if(
-      it.records, [](const Record& record) { return !is_page_of_history(record.name); });
+      chunk.records, [](const Record& record) { return !is_page_of_history(record.name); });
   if (sessions > 0) {
     text += " " + std::to_string(sessions) + " of sessions";
   }
-  for (const Cell& cell : it.cells) {
+  for (const Cell& cell : chunk.cells) {
     text += " " + cell.key + "=" + cell.versioned.value;
   }
   return text;
@@ -280,10 +288,12 @@ std::string describe_body(const ForwardRequest& it) {
           [](const RenewRequest& renew) { return "forward renew " + text_of(renew.lease); },
           [](const auto&) { return std::string("forward"); },
       },
-      it.request);
+      payload_of<GuardedRequest>(it).request);
 }
 
-std::string describe_body(const ForwardReply& it) { return "forwarded: " + describe(it.outcome); }
+std::string describe_body(const ForwardReply& it) {
+  return "forwarded: " + describe(payload_of<Outcome>(it));
+}
 
 }  // namespace
 

@@ -14,8 +14,8 @@ Moment at(std::int64_t us) { return {Instant(Duration(us)), WallInstant(Duration
 
 TEST_CASE("events are numbered without holes, whatever the level leaves out") {
   EventRecorder recorder({"n0"}, {3}, Trace::core);
-  Effects out;
-  Turn turn{at(10), out};
+  RaftEffects out;
+  RaftTurn turn{at(10), out};
   recorder.record(turn, event::LeaderSeen{});
   recorder.record(turn, event::MessageSend{});
   recorder.record(turn, event::LeaderSeen{});
@@ -27,16 +27,16 @@ TEST_CASE("events are numbered without holes, whatever the level leaves out") {
 
 TEST_CASE("nothing is told at level off") {
   EventRecorder recorder({"n0"}, {1}, Trace::off);
-  Effects out;
-  Turn turn{at(10), out};
+  RaftEffects out;
+  RaftTurn turn{at(10), out};
   recorder.record(turn, event::LeaderSeen{});
   CHECK(out.events.empty());
 }
 
 TEST_CASE("what follows in a turn is caused by what began it") {
   EventRecorder recorder({"n0"}, {1}, Trace::full);
-  Effects out;
-  Turn turn{at(10), out};
+  RaftEffects out;
+  RaftTurn turn{at(10), out};
   recorder.begin_turn();
   recorder.record_cause(turn, event::MessageReceive{});
   recorder.record(turn, event::LeaderSeen{});
@@ -49,8 +49,8 @@ TEST_CASE("what follows in a turn is caused by what began it") {
 
 TEST_CASE("the place of an event is the same wherever the program was built") {
   EventRecorder recorder({"n0"}, {1}, Trace::core);
-  Effects out;
-  Turn turn{at(10), out};
+  RaftEffects out;
+  RaftTurn turn{at(10), out};
   recorder.record(turn, event::LeaderSeen{});
   CHECK(out.events.at(0).file == "test/core/event/recorder_test.cpp");
 }

@@ -1,7 +1,5 @@
 #include "core/raft/message.hpp"
 
-#include "core/bytes.hpp"
-#include "core/kv/command.hpp"
 #include "core/random.hpp"
 
 #include <doctest/doctest.h>
@@ -12,38 +10,14 @@ namespace {
 
 std::vector<MessageBody> one_of_each() {
   const Entry entry{{7}, {3}, {0x0123456789abcdefU}, std::string("pay\0load", 8)};
-  const Member member{MemberRole::voter, "10.0.0.1:12000", "10.0.0.1:11000", {99}, true};
   const Position position{{9}, {2}, {77}};
-  SnapshotHead head{.position = position,
-                    .configuration_index = {4},
-                    .configuration = {},
-                    .digest = {0xfedcba9876543210U},
-                    .revisions = {}};
-  head.configuration.members[{"n1"}] = member;
-  SnapshotHead counted = head;
-  counted.revisions = {.revision = {900}, .compacted = {300}};
-  const Cell cell{"k", {"v", {7}, {{5}, 2}}};
-  KeyTransaction transaction;
-  transaction.comparisons = {{only("k"), KeyField::value, Relation::less, "v", 0},
-                             {beginning_with("\xff"), KeyField::created, Relation::equal, "", 300}};
-  transaction.then = {KeyValue{"k", "v"}, EraseKeys{beginning_with("k")}};
-  transaction.otherwise = {ReadKeys{only("k"), 7}};
   return {
       AppendRequest{{6}, {2}, {5}, 41, {entry}},
       AppendRequest{},
       AppendReply{true, {7}, {0}, {0}, 41},
       AppendReply{false, {6}, {4}, {2}, 41},
-      InstallRequest{3, 0, position, {}, {{"a", {"1", {4}}}, {"b", {"", {5}}}}, std::nullopt},
-      InstallRequest{3, 1, position, {{"s1", std::string("\0x", 2)}, {"c", ""}}, {}, head},
-      InstallRequest{3, 1, position, {{"h1", "x"}}, {cell}, std::nullopt},
-      InstallRequest{3, 1, position, {}, {cell}, counted},
-      InstallRequest{3, 1, position, {}, {}, counted},
-      ForwardRequest{TransactionRequest{transaction}, std::chrono::seconds(1)},
-      ForwardRequest{ListRequest{only("k"), 7, {300}}, std::chrono::seconds(1)},
-      ForwardReply{{{4}, 5},
-                   Decided{{9}, {8}, {true, {{}, KeysErased{300}, Listing{{cell}, true}}}}},
-      ForwardReply{{{4}, 5}, Listed{{{cell}, false}, {300}}},
-      ForwardReply{{{4}, 5}, Applied{{9}, {8}}},
+      InstallRequest{3, 0, position, false, 2, std::string("chu\0nk", 6)},
+      InstallRequest{3, 1, position, true, 0, ""},
       InstallReply{3, 1, {0}},
       InstallReply{3, 0, {9}},
       VoteRequest{true, false, {7}, {3}},
@@ -52,26 +26,9 @@ std::vector<MessageBody> one_of_each() {
       VoteReply{false, false, {}, {}},
       TimeoutNow{},
       WriteInProgress{.waited = Duration(700'000), .round = 3},
-      ForwardRequest{
-          RenewRequest{{4}}, Duration(9), AuthGuard{{7}, {{only("a"), beginning_with("")}}}},
-      ForwardRequest{GetRequest{"key", ReadLevel::linearizable}, Duration(1000)},
-      ForwardRequest{PutRequest{{{"a", "1"}, {"b", std::string("\xff\0", 2)}}}, Duration(-5)},
-      ForwardRequest{DeleteRequest{"gone"}, Duration(1)},
-      ForwardRequest{PutRequest{{{"a", "1"}}, SessionKey{"shop", 7}}, Duration(1)},
-      ForwardRequest{DeleteRequest{"gone", SessionKey{"shop", 8}}, Duration(1)},
-      ForwardRequest{JoinRequest{{"n9"}, "h:1", "h:2", {12}}, Duration(1)},
-      ForwardRequest{JoinRequest{{"n9"}, "h:1", "", {0}, true, true}, Duration(1)},
-      ForwardRequest{RemoveRequest{{"n9"}}, Duration(1)},
-      ForwardRequest{PromoteRequest{{"n9"}}, Duration(1)},
-      ForwardRequest{TransferRequest{NodeId{"n1"}}, Duration(1)},
-      ForwardRequest{TransferRequest{}, Duration(1)},
-      ForwardRequest{MembersRequest{}, Duration(1)},
-      ForwardReply{{{2}, 9}, Applied{{7}}},
-      ForwardReply{{{2}, 9}, Found{"value", {3}}},
-      ForwardReply{{{2}, 9}, Missing{}},
-      ForwardReply{{{2}, 9}, MembersReport{{{{"n1"}, member, true, true, {7}, 3, -1}}}},
-      ForwardReply{{{2}, 9}, Refused{ErrorCode::busy, "later"}},
-      ForwardReply{{{2}, 9}, Unknown{"who knows"}},
+      ForwardRequest{Duration(1000), std::string("\xff\0", 2)},
+      ForwardRequest{Duration(-5), ""},
+      ForwardReply{{{2}, 9}, {7}, "response"},
   };
 }
 
@@ -140,77 +97,6 @@ TEST_CASE("damaged bytes are refused or are another message, never a crash or a 
       }
     }
   }
-}
-
-TEST_CASE(
-    "millions of empty items are no message and no command, though their bytes are all there") {
-  const auto is_read = [](std::size_t records, std::size_t cells) {
-    InstallRequest request{};
-    request.records.resize(records);
-    request.cells.resize(cells);
-    return decode_message(encoded(with(std::move(request))), {"n0"}, {"n1"}).has_value();
-  };
-  constexpr std::size_t half = ByteReader::items_max / 2;
-  CHECK(is_read(half, half));
-  CHECK_FALSE(is_read(half, half + 1));
-  CHECK_FALSE(decode_command(encode_command(Put{std::vector<KeyValue>(2 * half + 1, {"k", ""})})));
-}
-
-namespace {
-
-// What a payload does to keys, as text; nothing if it is damaged.
-std::optional<std::string> writes_of(std::string_view payload) {
-  std::string writes;
-  const bool whole = read_writes(
-      payload,
-      [&](std::string_view key, std::string_view value) {
-        writes += std::string(key) + "=" + std::string(value) + " ";
-      },
-      [&](std::string_view key) { writes += std::string(key) + " erased "; });
-  return whole ? std::optional(writes) : std::nullopt;
-}
-
-}  // namespace
-
-TEST_CASE("every command comes back as it was, and damaged ones do not") {
-  Configuration configuration;
-  configuration.members[{"n0"}] = {MemberRole::voter, "a:1", "a:2", {7}, false};
-  configuration.members[{"n1"}] = {MemberRole::learner, "b:1", "b:2", {0}, true};
-  const std::vector<Command> commands = {
-      Noop{},
-      Put{{{"k", "v"}, {"", ""}}},
-      Delete{"k"},
-      ChangeConfiguration{configuration},
-      CompactHistory{Revision{300}},
-      CompactHistory{},
-      BumpRevision{.wall_us = 5, .by = 7},
-      LeaseCheckpoint{Duration(9), {4}, {{{7}, Duration(300)}}},
-      KeyTransaction{{{only("k"), {}, {}, "v", 0}}, {KeyValue{"k", "v"}}, {ReadKeys{only("k"), 0}}},
-      InSession{{"shop", 7}, {-1, 2, 3}, Put{{{"k", "v"}}}},
-      InSession{{"shop", 8}, {1, 2, 3}, Delete{"k"}}};
-  for (const Command& command : commands) {
-    const std::string payload = encode_command(command);
-    CHECK(decode_command(payload) == command);
-    CHECK(holds_configuration(payload) == std::holds_alternative<ChangeConfiguration>(command));
-    CHECK(!decode_command(payload.substr(0, payload.size() - 1)).has_value());
-    CHECK(!decode_command(payload + "x").has_value());
-    if (!holds_configuration(payload)) {
-      CHECK(!writes_of(payload.substr(0, payload.size() - 1)).has_value());
-      CHECK(!writes_of(payload + "x").has_value());
-    }
-  }
-  CHECK(!decode_command("\x7f").has_value());
-  CHECK(!writes_of("\x7f").has_value());
-}
-
-TEST_CASE("the writes of a payload are those of its command") {
-  const Put put{{{"k", "v"}, {"", ""}}};
-  CHECK(writes_of(encode_command(put)) == "k=v = ");
-  CHECK(writes_of(encode_command(Delete{"k"})) == "k erased ");
-  CHECK(writes_of(encode_command(InSession{{"shop", 7}, {-1, 2, 3}, put})) == "k=v = ");
-  CHECK(writes_of(encode_command(InSession{{"shop", 8}, {1, 2, 3}, Delete{"k"}})) == "k erased ");
-  CHECK(writes_of(encode_command(Noop{})) == "");
-  CHECK(writes_of(encode_command(ChangeConfiguration{})) == "");
 }
 
 TEST_CASE("the hash that is stored and sent is the same in every build") {

@@ -27,7 +27,7 @@ Progress replicating_from(Index match) {
 }  // namespace
 
 TEST_CASE("a probe goes out once and waits") {
-  const Options options;
+  const RaftOptions options;
   Progress progress({5});
   CHECK(progress.may_send(options));
   progress.sent({5}, 10);
@@ -47,7 +47,7 @@ TEST_CASE("an accepted probe opens the window") {
 }
 
 TEST_CASE("G7: the window closes at its limit of messages, and of bytes") {
-  Options options;
+  RaftOptions options;
   options.inflight_messages_max = 2;
   options.inflight_bytes_max = 100;
   Progress progress = replicating_from({4});

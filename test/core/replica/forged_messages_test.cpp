@@ -1,4 +1,5 @@
 #include "core/kv/command.hpp"
+#include "core/replica/payloads.hpp"
 #include "test/core/replica/server.hpp"
 
 #include <doctest/doctest.h>
@@ -57,7 +58,15 @@ Recovered bootstrap_pair() {
 
 TEST_CASE("a leader bears entries, or a state, of another leader of its own term") {
   CHECK(leads_on_after(from_stranger({2}, AppendRequest{})));
-  CHECK(leads_on_after(from_stranger({2}, InstallRequest{.position = {{9}, {2}, {5}}})));
+  InstallRequest install{.position = {{9}, {2}, {5}}};
+  set_chunk(install, {});
+  CHECK(leads_on_after(from_stranger({2}, install)));
+}
+
+TEST_CASE("a message with a malformed payload has no effect, even if its term is higher") {
+  CHECK(leads_on_after(from_stranger({3}, InstallRequest{.position = {}, .data = "\xff"})));
+  CHECK(leads_on_after(from_stranger({3}, ForwardRequest{.data = "\xff"})));
+  CHECK(leads_on_after(from_stranger({3}, ForwardReply{.request = {}, .data = "\xff"})));
 }
 
 TEST_CASE("a leader bears acknowledgements of what it does not have") {

@@ -40,7 +40,7 @@ struct LeaseUnderLeaders {
   void renew() { commit(lessor.renew(id, *leases.find(id), applied)); }
 
   const LeaseId id{9};
-  Options options;
+  ReplicaOptions options;
   Lessor lessor{options};
   Leases leases;
   Instant now{};

@@ -36,8 +36,8 @@ class Outside {
         .tick_at = [this](Instant at) { tick_at_ = at; }};
   }
 
-  static Options options(Trace trace) {
-    Options options;
+  static ReplicaOptions options(Trace trace) {
+    ReplicaOptions options;
     options.trace = trace;
     return options;
   }

@@ -25,7 +25,7 @@ TEST_CASE("a cluster of one elects itself, writes and reads") {
 }
 
 TEST_CASE("only the answer to a write is told with a place in the log") {
-  Options options;
+  ReplicaOptions options;
   options.trace = Trace::full;
   Server server(bootstrap({"n0"}, voter_at("h:1")), options);
   server.elect();
@@ -137,7 +137,7 @@ TEST_CASE("M17: an address of another member is not taken over") {
 }
 
 TEST_CASE("G1: requests beyond the limit are refused as busy, and nothing else is") {
-  Options options;
+  ReplicaOptions options;
   options.requests_max = 2;
   Replica replica(identity_of("n0"), options, {}, start);
   Effects out;
@@ -150,7 +150,7 @@ TEST_CASE("G1: requests beyond the limit are refused as busy, and nothing else i
 }
 
 TEST_CASE("keys, values and pairs beyond their limits are refused before anything is written") {
-  Options options;
+  ReplicaOptions options;
   options.key_bytes_max = 3;
   options.value_bytes_max = 3;
   options.pairs_max = 2;
@@ -171,7 +171,7 @@ TEST_CASE("keys, values and pairs beyond their limits are refused before anythin
 
 // Of three that are started at once; far from an election.
 TEST_CASE("S16: members look one after the other whether a snapshot is due") {
-  Options options;
+  ReplicaOptions options;
   options.snapshot_interval = std::chrono::seconds(120);
   options.election_timeout = std::chrono::hours(10);
   options.heartbeat_interval = std::chrono::hours(1);

@@ -21,7 +21,7 @@ inline Member voter_at(const std::string& address) {
 // A server whose disk is done with a write at once.
 class Server {
  public:
-  explicit Server(Recovered recovered, const Options& options = {})
+  explicit Server(Recovered recovered, const ReplicaOptions& options = {})
       : replica_(identity_of("n0"), options, std::move(recovered), start) {}
 
   Effects step(Moment now, Input input) {

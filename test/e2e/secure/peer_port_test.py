@@ -11,7 +11,7 @@ import zlib
 from harness import Cluster, run_graftd, wait_until
 
 MAGIC = b"graftd peer "
-WIRE_VERSION = b"\6"
+WIRE_VERSION = b"\7"
 
 
 def number(value):
@@ -34,7 +34,7 @@ def speak(node, context, claimed):
     said = frame(MAGIC + WIRE_VERSION + text(status["cluster"]) + text(claimed["id"]) +
                  int(claimed["storage_id"], 16).to_bytes(8, "little") + start + text(node.id) + b"\0\0\0")
     for count, asked in enumerate((b"\2\1" + text("planted") + text("x"), b"\1" + text("secret")), 1):
-        said += frame(b"\6" + start + number(count) + b"\0\0" + number(status["term"]) +
+        said += frame(b"\7" + start + number(count) + b"\0\0" + number(status["term"]) +
                       number(10_000_000) + asked + b"\0")
     came = b""
     link = socket.create_connection(("127.0.0.1", node.raft_port), 3)

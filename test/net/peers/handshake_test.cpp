@@ -100,7 +100,6 @@ TEST_CASE("who speaks a later version is understood as far as that goes") {
   const auto decoded = decode_greeting(bytes + "what is new in it");
   REQUIRE(std::holds_alternative<Greeting>(decoded));
   CHECK(std::get<Greeting>(decoded) == later);
-  CHECK(common_version(later.speaks) == wire_version);
 
   std::string answer;
   encode_answer({.cluster = {"A"}, .node = {"node1"}, .speaks = wire_version + 1}, answer);
@@ -115,7 +114,7 @@ TEST_CASE("who speaks too old a version is refused with both versions") {
   bytes[12] = 2;
   const auto decoded = decode_greeting(bytes);
   REQUIRE(std::holds_alternative<Refusal>(decoded));
-  CHECK(std::get<Refusal>(decoded).why.find("versions: 2 and 6 to 6") != std::string::npos);
+  CHECK(std::get<Refusal>(decoded).why.find("versions: 2 and 7 to 7") != std::string::npos);
 }
 
 TEST_CASE("ids that would spoil a log line are malformed") {

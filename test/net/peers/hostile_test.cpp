@@ -1,4 +1,5 @@
 #include "core/random.hpp"
+#include "core/replica/payloads.hpp"
 #include "net/peers/network.hpp"
 #include "net/peers/stream.hpp"
 #include "test/net/peers/fixture.hpp"
@@ -166,14 +167,14 @@ TEST_CASE("G7: keys and values of transactions, listings and leases count in a q
   erasing.transaction.otherwise = {EraseKeys{.keys = beginning_with(value.substr(2500))}};
   LeasesReport leases;
   leases.leases.emplace_back().keys = {value};
-  for (const decltype(Message::body)& body :
-       std::vector<decltype(Message::body)>{ForwardRequest{request},
-                                            ForwardRequest{reading},
-                                            ForwardRequest{erasing},
-                                            ForwardReply{{}, leases},
-                                            ForwardReply{{}, Listed{listing, {}}},
-                                            ForwardReply{{}, decided},
-                                            ForwardReply{{}, deeper}}) {
+  for (const decltype(Message::body)& body : std::vector<decltype(Message::body)>{
+           ForwardRequest{{}, encode_request(request)},
+           ForwardRequest{{}, encode_request(reading)},
+           ForwardRequest{{}, encode_request(erasing)},
+           ForwardReply{{}, {}, encode_outcome(leases)},
+           ForwardReply{{}, {}, encode_outcome(Listed{listing, {}})},
+           ForwardReply{{}, {}, encode_outcome(decided)},
+           ForwardReply{{}, {}, encode_outcome(deeper)}}) {
     Message message{.from = name(0), .to = name(1), .id = {}, .hlc = {}, .term = {}, .body = body};
     PeerQueue queue(3, 6000);
     Message second = message;

@@ -23,8 +23,8 @@ constexpr std::array known_faults = {FaultKind::crash,
                                      FaultKind::add_member};
 
 // Short enough that a minute has room for many elections.
-Options draw_options(Chance& chance) {
-  Options options;
+ReplicaOptions draw_options(Chance& chance) {
+  ReplicaOptions options;
   options.election_timeout = chance.time(milliseconds(200), milliseconds(600));
   options.heartbeat_interval = options.election_timeout / chance.number(5, 8);
   options.disk_stall_max = options.election_timeout * chance.number(1, 2);

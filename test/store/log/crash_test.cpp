@@ -19,7 +19,7 @@ Write batch(const Model& model, std::uint64_t number) {
   return random_write(model, random, 1500);
 }
 
-Recovered recover(const std::string& path, std::uint64_t* incarnation = nullptr) {
+RecoveredLog recover(const std::string& path, std::uint64_t* incarnation = nullptr) {
   DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
   if (incarnation != nullptr) {
@@ -30,7 +30,7 @@ Recovered recover(const std::string& path, std::uint64_t* incarnation = nullptr)
 
 void make_empty_log(const std::string& path) {
   DataDirectory directory(path);
-  LogStore::create(directory, new_identity("node0"), Recovered());
+  LogStore::create(directory, new_identity("node0"), RecoveredLog());
 }
 
 // Writes batches for ever and reports each that is durable.
@@ -117,7 +117,7 @@ TEST_CASE("a crash during the first start leaves a directory that starts") {
     const std::string path = scratch / (at_once ? "a" : "b");
     in_child([&] {
       DataDirectory directory(path);
-      LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+      LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
       if (!at_once) {
         log.write({.entries = entries_after({}, {1}, 3)});
       }

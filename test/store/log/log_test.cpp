@@ -19,7 +19,7 @@ namespace graftd::test {
 
 namespace {
 
-Recovered reopen(const std::string& path) {
+RecoveredLog reopen(const std::string& path) {
   DataDirectory directory(path);
   return LogStore::open(directory, node0).take_recovered();
 }
@@ -47,7 +47,7 @@ TEST_CASE("everything written comes back as it was") {
   {
     DataDirectory directory(path);
     CHECK_FALSE(LogStore::exists(directory));
-    LogStore log = LogStore::create(directory, identity, Recovered());
+    LogStore log = LogStore::create(directory, identity, RecoveredLog());
     CHECK(log.identity().incarnation == Incarnation{1});
     CHECK(model_of(log.take_recovered()) == Model{});
     log.write(write);
@@ -59,7 +59,7 @@ TEST_CASE("everything written comes back as it was") {
   CHECK(log.identity().node == node0);
   CHECK(log.identity().directory == identity.directory);
   CHECK(log.identity().incarnation == Incarnation{2});
-  const Recovered recovered = log.take_recovered();
+  const RecoveredLog recovered = log.take_recovered();
   CHECK(recovered.entries == write.entries);
   CHECK(recovered.hard_state == *write.hard_state);
   CHECK(recovered.base == Position{});
@@ -70,7 +70,7 @@ TEST_CASE("batches of any size come back whole, however many rows go in at once"
   std::vector<Entry> all;
   {
     DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     for (std::size_t size = 1; size <= 2 * entries_at_once + 1; ++size) {
       Write write;
       while (write.entries.size() < size) {
@@ -91,7 +91,7 @@ TEST_CASE("M16: the count of starts goes on from that of the directory before") 
   identity.incarnation = {1'700'000'000};
   {
     DataDirectory directory(path);
-    CHECK(LogStore::create(directory, identity, Recovered()).identity().incarnation ==
+    CHECK(LogStore::create(directory, identity, RecoveredLog()).identity().incarnation ==
           Incarnation{1'700'000'001});
   }
   DataDirectory directory(path);
@@ -107,7 +107,7 @@ TEST_CASE("a directory knows its own starts, and the last ones of others") {
   const KnownStarts others = {{{"node1"}, {{11}, {5}}}, {{"node2"}, {{12}, {9}}}};
   {
     DataDirectory directory(path);
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     Write write;
     write.hard_state = HardState{{1}, {}};
     write.starts = others;
@@ -138,7 +138,7 @@ TEST_CASE("a directory that was made, but never started, starts as a new one") {
 
 TEST_CASE("what a cluster of one starts with is there from the first start on") {
   const Scratch scratch;
-  const Recovered first = bootstrap(node0, Member{.role = MemberRole::voter});
+  const RecoveredLog first = bootstrap(node0, Member{.role = MemberRole::voter});
   {
     DataDirectory directory(scratch / "data");
     LogStore log = LogStore::create(directory, new_identity("node0"), first);
@@ -150,14 +150,14 @@ TEST_CASE("what a cluster of one starts with is there from the first start on") 
 TEST_CASE("a log may begin after a base") {
   const Scratch scratch;
   const Position base{{41}, {3}, {77}};
-  const Recovered first{.hard_state = {{3}, std::nullopt}, .base = base, .entries = {}};
+  const RecoveredLog first{.hard_state = {{3}, std::nullopt}, .base = base, .entries = {}};
   {
     DataDirectory directory(scratch / "data");
     LogStore log = LogStore::create(directory, new_identity("node0"), first);
     log.write({.entries = entries_after(base, {3}, 5)});
     log.write({.truncate_from = Index{42}, .entries = entries_after(base, {4}, 2)});
   }
-  const Recovered recovered = reopen(scratch / "data");
+  const RecoveredLog recovered = reopen(scratch / "data");
   CHECK(recovered.base == base);
   CHECK(recovered.entries == entries_after(base, {4}, 2));
 }
@@ -167,7 +167,7 @@ TEST_CASE("S18: one batch truncates, appends and votes, in this order") {
   Model model;
   {
     DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     const Write first{.entries = entries_after({}, {1}, 10)};
     const Write second{.truncate_from = Index{4},
                        .entries = entries_after(position_of(first.entries[2]), {2}, 3),
@@ -186,7 +186,7 @@ TEST_CASE("a cut behind the end removes nothing, a cut at 1 everything") {
   const std::vector<Entry> entries = entries_after({}, {1}, 3);
   {
     DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     log.write({.entries = entries});
     log.write({.truncate_from = Index{9}});
   }
@@ -205,7 +205,7 @@ TEST_CASE("random batches and restarts give what a model in memory gives") {
   Model model;
   std::uint64_t starts = 1;
   std::optional<DataDirectory> directory(path);
-  std::optional<LogStore> log = LogStore::create(*directory, new_identity("node0"), Recovered());
+  std::optional<LogStore> log = LogStore::create(*directory, new_identity("node0"), RecoveredLog());
   for (int i = 0; i < 300; ++i) {
     const Write write = random_write(model, random, 300);
     log->write(write);
@@ -228,7 +228,7 @@ TEST_CASE("the WAL stays small however much is written") {
   std::vector<Entry> entries;
   {
     DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     for (int i = 0; i < 18; ++i) {
       write_mebibyte(log, entries);
       REQUIRE(directory.size_of("raft.db-wal") < 6 << 20);
@@ -244,7 +244,7 @@ TEST_CASE("the WAL stays smaller still when somebody tidies up between writes") 
   std::vector<Entry> entries;
   {
     DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     for (int i = 0; i < 8; ++i) {
       write_mebibyte(log, entries);
       log.tidy();
@@ -260,7 +260,7 @@ TEST_CASE("M17: a directory of another node is refused with both names") {
   const Scratch scratch;
   {
     DataDirectory directory(scratch / "data");
-    LogStore::create(directory, new_identity("node1"), Recovered());
+    LogStore::create(directory, new_identity("node1"), RecoveredLog());
   }
   const auto before = files_in(scratch / "data");
   DataDirectory directory(scratch / "data");
@@ -276,7 +276,7 @@ TEST_CASE("entries that do not follow the log stop the process and leave no trac
   const std::vector<Entry> entries = entries_after({}, {2}, 3);
   {
     DataDirectory directory(scratch / "data");
-    LogStore::create(directory, new_identity("node0"), Recovered()).write({.entries = entries});
+    LogStore::create(directory, new_identity("node0"), RecoveredLog()).write({.entries = entries});
   }
   const Position end = position_of(entries.back());
   Entry hole = entry_after({{4}, {2}, end.chain}, {2}, "hole");
@@ -303,7 +303,7 @@ TEST_CASE("the files are for their owner alone") {
   const Scratch scratch;
   const mode_t usual = umask(0);
   DataDirectory directory(scratch / "data");
-  LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+  LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
   log.write({.entries = entries_after({}, {1}, 1)});
   umask(usual);
 
@@ -326,7 +326,7 @@ void make_old_member(const std::string& path) {
   Identity identity = new_identity("node0");
   identity.cluster = {"old"};
   DataDirectory directory(path);
-  LogStore log = LogStore::create(directory, identity, Recovered());
+  LogStore log = LogStore::create(directory, identity, RecoveredLog());
   Write write;
   write.entries = entries_after({}, {4}, 3);
   write.hard_state = {{7}, NodeId{"node1"}};
@@ -355,7 +355,7 @@ TEST_CASE("a new cluster is begun with all entries, one voter, another id and a 
   DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
   CHECK(log.identity().cluster == ClusterId{"new"});
-  const Recovered recovered = log.take_recovered();
+  const RecoveredLog recovered = log.take_recovered();
   CHECK(recovered.hard_state == HardState{{8}, std::nullopt});
   REQUIRE(recovered.entries.size() == 5);
   CHECK(recovered.entries.back().term == Term{8});
@@ -369,7 +369,7 @@ TEST_CASE("a directory without an entry begins no new cluster, and stays as it i
   const Scratch scratch;
   const std::string path = scratch / "data";
   DataDirectory directory(path);
-  LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+  LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
   CHECK_FALSE(log.was_member());
   CHECK_FALSE(log.begin_new_cluster({"new"}, alone, {.by = 7}).has_value());
   CHECK(log.identity().cluster == new_identity("node0").cluster);

@@ -18,11 +18,11 @@ using Files = std::map<std::string, std::string>;
 // A log of 200 entries after an orderly stop: everything is in raft.db.
 void make_log(const std::string& path) {
   DataDirectory directory(path);
-  LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+  LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
   log.write({.entries = entries_after({}, {3}, 200), .hard_state = hard_state});
 }
 
-std::string refusal_at(const std::string& path, Recovered* recovered = nullptr) {
+std::string refusal_at(const std::string& path, RecoveredLog* recovered = nullptr) {
   return refusal_of([&] {
     DataDirectory directory(path);
     LogStore log = LogStore::open(directory, node0);
@@ -136,7 +136,7 @@ TEST_CASE("D3: any byte of raft.db that rots is found or harmless") {
     Files files = intact;
     files["raft.db"][at] = static_cast<char>(files["raft.db"][at] ^ (1 << random.below(8)));
     put_files(scratch / "data", files);
-    Recovered recovered;
+    RecoveredLog recovered;
     if (refusal_at(scratch / "data", &recovered).empty()) {
       REQUIRE_MESSAGE(recovered.entries == entries_after({}, {3}, 200), "byte ", at);
       REQUIRE_MESSAGE(recovered.hard_state == hard_state, "byte ", at);
@@ -265,7 +265,7 @@ TEST_CASE("a start that ends between raft.db and the mark does no harm") {
     CHECK(refusal_of([&] {
             DataDirectory directory(scratch / "data");
             if (first) {
-              LogStore::create(directory, new_identity("node0"), Recovered());
+              LogStore::create(directory, new_identity("node0"), RecoveredLog());
             } else {
               LogStore::open(directory, node0);
             }
@@ -287,7 +287,7 @@ TEST_CASE("a creation that was cut short is started over") {
     put_bytes(scratch / "data/raft.db.new", "half");
     put_bytes(scratch / "data/raft.db.new-wal", "half");
     CHECK_FALSE(LogStore::exists(directory));
-    LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore::create(directory, new_identity("node0"), RecoveredLog());
   }
   CHECK(refusal_at(scratch / "data").empty());
   CHECK(files_in(scratch / "data").size() == 4);

@@ -21,7 +21,7 @@ using Files = std::map<std::string, std::string>;
 Files crashed_log(const std::string& path) {
   in_child([&] {
     DataDirectory directory(path);
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     Position end;
     for (std::size_t i = 0; i < batches; ++i) {
       const std::vector<Entry> entries = entries_after(end, {1}, 5);
@@ -164,7 +164,7 @@ TEST_CASE("D4: a WAL whose first transaction is torn is not written on with what
       DataDirectory directory(scratch / "data");
       LogStore log = LogStore::exists(directory)
                          ? LogStore::open(directory, node0)
-                         : LogStore::create(directory, new_identity("node0"), Recovered());
+                         : LogStore::create(directory, new_identity("node0"), RecoveredLog());
       action(log);
       raise(SIGKILL);
     });

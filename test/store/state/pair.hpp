@@ -85,7 +85,7 @@ struct Home {
     if (LogStore::exists(directory)) {
       identity = LogStore::open(directory, node0).identity();
     } else {
-      identity = LogStore::create(directory, identity, Recovered()).identity();
+      identity = LogStore::create(directory, identity, RecoveredLog()).identity();
     }
   }
 

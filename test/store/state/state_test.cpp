@@ -309,13 +309,13 @@ TEST_CASE("S11: the log goes on from the state, or not at all") {
   const Position at_six = position_of(entries[5]);
   const Position elsewhere{{6}, {3}, {99}};
   {
-    LogStore log = LogStore::create(directory, new_identity("node0"), Recovered());
+    LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
     log.write({.reset = {}, .entries = entries});
   }
   {
     LogStore log = LogStore::open(directory, node0);
     log.go_on_from(at_six);
-    const Recovered recovered = log.take_recovered();
+    const RecoveredLog recovered = log.take_recovered();
     CHECK(recovered.base == Position{});
     CHECK(recovered.entries == entries);
     log.write({.compact_to = position_of(entries[3])});
@@ -324,13 +324,13 @@ TEST_CASE("S11: the log goes on from the state, or not at all") {
   {
     LogStore log = LogStore::open(directory, node0);
     log.go_on_from(at_six);
-    const Recovered recovered = log.take_recovered();
+    const RecoveredLog recovered = log.take_recovered();
     CHECK(recovered.base == position_of(entries[3]));
     CHECK(recovered.entries.size() == 6);
   }
   LogStore log = LogStore::open(directory, node0);
   log.go_on_from(elsewhere);
-  const Recovered recovered = log.take_recovered();
+  const RecoveredLog recovered = log.take_recovered();
   CHECK(recovered.base == elsewhere);
   CHECK(recovered.entries.empty());
   log.write({.entries = entries_after(elsewhere, {4}, 3)});

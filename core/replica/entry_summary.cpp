@@ -1,4 +1,4 @@
-#include "core/raft/entry_summary.hpp"
+#include "core/replica/entry_summary.hpp"
 
 #include "core/kv/command.hpp"
 

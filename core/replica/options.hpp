@@ -1,0 +1,55 @@
+#pragma once
+
+#include "core/event/event.hpp"
+#include "core/raft/options.hpp"
+#include "core/types.hpp"
+
+#include <cstdint>
+
+namespace graftd {
+
+// All settings of a replica: Raft's own, and the limits on requests, snapshots and the store.
+struct ReplicaOptions : RaftOptions {
+  // The leader rejects writes with `busy` while this many bytes are appended but not committed.
+  std::uint64_t uncommitted_bytes_max = 64 << 20;
+  // The leader rejects writes with `busy` while the log, in memory and on disk, has this size. That
+  // happens only if snapshots do not keep up.
+  std::uint64_t log_bytes_max = 512 << 20;
+  // Bytes of the data directory's file system that are reserved for votes and for entries that
+  // other members commit. With less free space, a leader transfers leadership and rejects writes
+  // with `no_space` until twice this much is free. 0 disables the reserve.
+  std::uint64_t disk_reserve = 64 << 20;
+
+  // Limits on pending requests, local and forwarded. Further requests are rejected with `busy`.
+  std::uint64_t requests_max = 8192;
+  std::uint64_t request_bytes_max = 64 << 20;
+  // Further watches are rejected with `busy`.
+  std::uint64_t watches_max = 16384;
+
+  // Once per interval, the replica takes a snapshot if at least `snapshot_threshold` entries were
+  // applied since the last one. See also RaftOptions::snapshot_bytes_max.
+  Duration snapshot_interval = std::chrono::seconds(120);
+  std::uint64_t snapshot_threshold = 8192;
+  // The size of a snapshot chunk that is sent to a follower. A single larger key is sent anyway.
+  std::uint64_t snapshot_part_bytes_max = 512 << 10;
+
+  // Limits on client sessions (core/kv/sessions.hpp). The leader's values are stored in each entry,
+  // so they apply on all members. At the limit, the session that has been idle longest expires.
+  std::uint64_t sessions_max = 4096;
+  Duration session_life = std::chrono::hours(1);
+
+  // The oldest revisions are compacted when the history (core/kv/history.hpp) exceeds this size.
+  // Revisions younger than `history_min` are retained until it reaches ten times this size.
+  std::uint64_t history_bytes_max = 64 << 20;
+  Duration history_min = std::chrono::minutes(5);
+
+  // A request that exceeds one of these limits is rejected with `bad_request`.
+  std::uint64_t key_bytes_max = 1024;
+  std::uint64_t value_bytes_max = 1 << 20;
+  std::uint64_t pairs_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
+
+  // Selects the events that the replica emits.
+  Trace trace = Trace::core;
+};
+
+}  // namespace graftd
