@@ -1,8 +1,21 @@
 #include "net/peers/network.hpp"
 
-#include "net/peers/network_state.hpp"
+#include "net/discovery/address_selection.hpp"
+#include "net/peers/inbound.hpp"
+#include "net/peers/link_faults.hpp"
+#include "net/peers/outbound.hpp"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace graftd {
 
@@ -16,6 +29,64 @@ Instant steady_now() {
 }
 
 }  // namespace
+
+struct PeerNetwork::State : std::enable_shared_from_this<PeerNetwork::State> {
+  State(boost::asio::io_context& loop_used,
+        Identity identity,
+        PeerLimits bounds,
+        PeerCallbacks told,
+        std::shared_ptr<Certificates> shown);
+
+  void set_configuration(const Configuration& next);
+  void let_go_of_members();
+  void dial_members();
+  std::shared_ptr<OutboundLink> make_outbound(const NodeId& peer);
+
+  std::optional<Incarnation> last_start_of(const NodeId& peer, DirectoryId directory) const;
+  Greeting greeting_for(const NodeId& peer) const;
+  GreetingAnswer answer_to(const Greeting& greeting);
+  void took_answer(const NodeId& peer, const GreetingAnswer& answer);
+  void hear_superseded(const NodeId& by, const std::string& why);
+  void foreign_call(const Greeting& greeting) const;
+  void learn(const AddressBook& news, const NodeId& teller = {});
+
+  void receive(Message message, DirectoryId from);
+  void pass(LinkDirection direction, Message message, DirectoryId from);
+  void deliver(LinkDirection direction, Message message, DirectoryId from);
+  void deliver_all(std::vector<HeldMessage> messages);
+  void faults_changed(const NodeId& peer);
+  void arm_fault_timer();
+
+  void came_up(const NodeId& peer);
+  void heard_on_dialled(const NodeId& peer);
+  void dialled_broke(const NodeId& peer, const std::string& why);
+  void tell_trouble(const NodeId& peer, PeerLinkState state, const std::string& why);
+  std::shared_ptr<PeerTraffic> traffic_with(const NodeId& peer);
+  PeerFigures figures() const;
+  void close();
+
+  boost::asio::io_context& loop;
+  Identity own;
+  PeerLimits limits;
+  PeerCallbacks callbacks;
+  std::shared_ptr<Certificates> certificates;  // null: no TLS
+  bool closed = false;
+
+  std::shared_ptr<PeerAcceptor> acceptor;
+  Configuration configuration;
+  AddressBook addresses;
+  std::map<NodeId, std::shared_ptr<OutboundLink>> outbound;
+  std::map<NodeId, std::shared_ptr<OutboundLink>> leaving;  // saying farewell
+  std::set<NodeId> heard_there;  // peers that have only the stream that was dialled here to send on
+  std::map<NodeId, std::string> told;  // the last trouble told of each peer
+  // By whom a later start of this server is heard.
+  std::map<NodeId, std::chrono::steady_clock::time_point> superseded_since;
+  std::map<NodeId, std::shared_ptr<PeerTraffic>> traffic;
+
+  LinkFaults faults;
+  DelayedMessages delayed;
+  boost::asio::steady_timer fault_timer;
+};
 
 std::string_view name_of(PeerLinkState state) {
   switch (state) {
@@ -326,5 +397,121 @@ PeerFigures PeerNetwork::figures() const { return state_->figures(); }
 LinkFaults& PeerNetwork::faults() { return state_->faults; }
 
 void PeerNetwork::close() { state_->close(); }
+
+std::optional<Incarnation> PeerNetwork::State::last_start_of(const NodeId& peer,
+                                                             DirectoryId directory) const {
+  return callbacks.last_start_of ? callbacks.last_start_of(peer, directory) : std::nullopt;
+}
+
+Greeting PeerNetwork::State::greeting_for(const NodeId& peer) const {
+  Greeting greeting = greeting_from(own, peer);
+  if (const Member* member = configuration.find(peer)) {
+    greeting.remembers = last_start_of(peer, member->directory);
+  }
+  greeting.addresses = addresses;
+  return greeting;
+}
+
+GreetingAnswer PeerNetwork::State::answer_to(const Greeting& greeting) {
+  learn(greeting.addresses, greeting.node);
+  GreetingAnswer answer{.cluster = own.cluster,
+                        .node = own.node,
+                        .directory = own.directory,
+                        .starts = own.starts,
+                        .remembers = last_start_of(greeting.node, greeting.directory),
+                        .addresses = addresses};
+  if (callbacks.on_meet) {
+    callbacks.on_meet(introduction_of(greeting));
+  }
+  return answer;
+}
+
+// Also a server that was not looked for tells where it is: two may have exchanged their addresses.
+void PeerNetwork::State::took_answer(const NodeId& peer, const GreetingAnswer& answer) {
+  if (answer.cluster == own.cluster) {
+    learn(answer.addresses, answer.node);
+  }
+  if (answer.accepted() && answer.node == peer && callbacks.on_meet) {
+    callbacks.on_meet(introduction_of(answer));
+  }
+  if (answer.verdict == Verdict::superseded) {
+    hear_superseded(peer, answer.refusal);
+  } else {
+    superseded_since.erase(peer);
+  }
+}
+
+// Anybody can greet once in our name. Whoever has our place goes on speaking there.
+void PeerNetwork::State::hear_superseded(const NodeId& by, const std::string& why) {
+  const auto now = std::chrono::steady_clock::now();
+  const auto [since, is_first] = superseded_since.try_emplace(by, now);
+  if (!is_first && now - since->second >= limits.superseded_after && callbacks.on_superseded) {
+    callbacks.on_superseded(why);
+  }
+}
+
+void PeerNetwork::State::foreign_call(const Greeting& greeting) const {
+  if (!callbacks.on_foreign_call) {
+    return;
+  }
+  ForeignCall call{.cluster = greeting.cluster, .caller = greeting.node, .http_addresses = {}};
+  for (const auto& [id, seen] : greeting.addresses.entries()) {
+    if (id != own.node && !seen.http_address.empty()) {
+      const auto at = id == greeting.node ? call.http_addresses.begin() : call.http_addresses.end();
+      call.http_addresses.insert(at, seen.http_address);
+    }
+  }
+  callbacks.on_foreign_call(call);
+}
+
+// What is news here is news to those that are linked with us.
+void PeerNetwork::State::learn(const AddressBook& news, const NodeId& teller) {
+  const bool learned =
+      take_news(addresses, news, teller, {own.node, configuration, [this](const NodeId& peer) {
+                                            const auto link = outbound.find(peer);
+                                            return link != outbound.end() && link->second->is_up();
+                                          }});
+  if (!learned || closed) {
+    return;
+  }
+  std::string frame;
+  const std::size_t start = begin_frame(frame);
+  encode_answer({.cluster = own.cluster, .node = own.node, .addresses = addresses}, frame);
+  finish_frame(frame, start);
+  for (const auto& [peer, link] : outbound) {
+    link->tell(frame);
+  }
+  acceptor->tell(frame);
+  dial_members();
+}
+
+// Who is no member and has no link is forgotten, so that names which nobody has cost no memory.
+std::shared_ptr<PeerTraffic> PeerNetwork::State::traffic_with(const NodeId& peer) {
+  std::erase_if(traffic, [this](const auto& one) {
+    return one.second.use_count() == 1 && !configuration.contains(one.first);
+  });
+  std::shared_ptr<PeerTraffic>& shared = traffic[peer];
+  if (!shared) {
+    shared = std::make_shared<PeerTraffic>();
+  }
+  return shared;
+}
+
+PeerFigures PeerNetwork::State::figures() const {
+  PeerFigures figures{.traffic = {},
+                      .turned_away = acceptor->turned_away(),
+                      .queue_messages_max = limits.queue_messages_max,
+                      .queue_bytes_max = limits.queue_bytes_max};
+  for (const auto& [peer, bytes] : traffic) {
+    if (peer != own.node && configuration.contains(peer)) {
+      figures.traffic.emplace(peer, *bytes);
+    }
+  }
+  for (const auto& [peer, link] : outbound) {
+    figures.queue_messages = std::max(figures.queue_messages, link->queue().messages());
+    figures.queue_bytes = std::max(figures.queue_bytes, link->queue().bytes());
+  }
+  return figures;
+}
 
 }  // namespace graftd
