@@ -1,10 +1,13 @@
 #include "store/etcd/snapshot.hpp"
 
 #include "core/bytes.hpp"
+#include "core/ensure.hpp"
 #include "store/etcd/bolt_file.hpp"
-#include "store/etcd/sha256.hpp"
+
+#include <openssl/sha.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <map>
 #include <utility>
@@ -160,17 +163,24 @@ void read(std::string_view bytes, BackupReader& reader, const BackupReader::Take
   pass_on(writer.end());
 }
 
+// Returns true if the last 32 bytes of `file` are the SHA-256 digest of all the bytes before them.
+bool ends_with_own_sha256(std::string_view file) {
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  const unsigned char* result = SHA256(reinterpret_cast<const unsigned char*>(file.data()),
+                                       file.size() - digest.size(),
+                                       digest.data());
+  ensure(result != nullptr, "OpenSSL has SHA-256");
+  return file.ends_with({reinterpret_cast<const char*>(digest.data()), digest.size()});
+}
+
 }  // namespace
 
 bool is_etcd_snapshot(std::string_view bytes) { return BoltFile::is_one(bytes); }
 
 BackupFlaw read_etcd_snapshot(std::string_view bytes, const BackupReader::Take& take) {
   const std::size_t sum_bytes = bytes.size() % sector_bytes;
-  if (sum_bytes == sizeof(Sha256)) {
-    const Sha256 sum = sha256_of(bytes.substr(0, bytes.size() - sum_bytes));
-    if (!std::ranges::equal(sum, bytes.substr(bytes.size() - sum_bytes), [](auto own, char there) {
-          return own == static_cast<std::uint8_t>(there);
-        })) {
+  if (sum_bytes == SHA256_DIGEST_LENGTH) {
+    if (!ends_with_own_sha256(bytes)) {
       return "the etcd snapshot does not match its checksum";
     }
     bytes.remove_suffix(sum_bytes);

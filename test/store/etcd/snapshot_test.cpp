@@ -1,10 +1,11 @@
 #include "store/etcd/snapshot.hpp"
 
 #include "store/etcd/bolt_file.hpp"
-#include "store/etcd/sha256.hpp"
 
 #include <doctest/doctest.h>
+#include <openssl/sha.h>
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -90,10 +91,9 @@ std::string snapshot() {
   std::string root = leaf({{"key", std::string(16, '\0') + keys, 1}});
   root.resize(page_bytes);
   std::string file = meta(1) + meta(2) + root;
-  for (const std::uint8_t byte : sha256_of(file)) {
-    file += static_cast<char>(byte);
-  }
-  return file;
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  SHA256(reinterpret_cast<const unsigned char*>(file.data()), file.size(), digest.data());
+  return file + std::string(digest.begin(), digest.end());
 }
 
 std::string read(const std::string& bytes, std::vector<BackupPart>& parts) {
@@ -102,17 +102,6 @@ std::string read(const std::string& bytes, std::vector<BackupPart>& parts) {
 }
 
 }  // namespace
-
-TEST_CASE("a hash is that of the standard") {
-  const auto begins = [](std::string_view text) {
-    const Sha256 hash = sha256_of(text);
-    return static_cast<unsigned>(hash[0]) << 8U | hash[1];
-  };
-  CHECK(begins("") == 0xe3b0);
-  CHECK(begins("abc") == 0xba78);
-  CHECK(begins("abcdbcdecdefdefgefghfghighijhijkijkljklmklmnlmnomnopnopq") == 0x248d);
-  CHECK(begins(std::string(1'000'000, 'a')) == 0xcdc7);
-}
 
 TEST_CASE("a snapshot of etcd has the keys as they were last") {
   std::vector<BackupPart> parts;
