@@ -112,70 +112,42 @@ void DiskThread::look(bool refused) const {
 }
 
 StateThread::StateThread(StateStore store, Done done)
-    : store_(std::move(store)), done_(std::move(done)), thread_([this] { run(); }) {}
-
-StateThread::~StateThread() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.notify_one();
-  thread_.join();
+    : store_(std::move(store)), done_(std::move(done)) {
+  const auto initialize = [this] {
+    setpriority(PRIO_PROCESS, 0, niceness);
+    run_maintenance();
+  };
+  // Each priority has its own queue, so this task does not take the place of the first write.
+  const bool accepted = worker_.submit(initialize, Worker::Priority::high);
+  ensure(accepted, "a new worker accepts a task");
 }
 
 void StateThread::submit(StateWrite write) {
-  {
-    const std::lock_guard lock(mutex_);
-    ensure(!job_.has_value(), "one write of the state at a time");
-    job_ = std::move(write);
-  }
-  changed_.notify_one();
+  const bool accepted = worker_.submit([this, pending = std::optional(std::move(write))]() mutable {
+    write_and_report(*pending);
+    pending.reset();  // Frees a large write before the maintenance, which can take long.
+    run_maintenance();
+  });
+  ensure(accepted, "one write of the state at a time");
 }
 
-void StateThread::run() {
-  pthread_setname_np(pthread_self(), "graftd-state");
-  setpriority(PRIO_PROCESS, 0, niceness);
-  while (idle() && store_.tidy()) {
-  }
-  while (std::optional<StateWrite> job = next()) {
-    const auto start = std::chrono::steady_clock::now();
-    const std::optional<std::uint64_t> bytes = write_when_there_is_space(*job);
-    if (!bytes) {
+void StateThread::write_and_report(const StateWrite& write) {
+  const auto start = std::chrono::steady_clock::now();
+  for (auto pause = attempt_interval_min;; pause = std::min(2 * pause, attempt_interval_max)) {
+    if (const std::optional<std::uint64_t> bytes = store_.write_if_space(write)) {
+      const auto elapsed = std::chrono::steady_clock::now() - start;
+      done_({std::chrono::duration_cast<Duration>(elapsed), *bytes});
       return;
     }
-    done_({std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - start), *bytes});
-    job.reset();  // a large one takes a while to go
-    while (idle() && store_.tidy()) {
+    if (!worker_.sleep_for(pause)) {
+      return;
     }
   }
 }
 
-// Nothing: it is not written, because the node ends first.
-std::optional<std::uint64_t> StateThread::write_when_there_is_space(const StateWrite& write) {
-  for (auto pause = attempt_interval_min;; pause = std::min(2 * pause, attempt_interval_max)) {
-    if (std::optional<std::uint64_t> bytes = store_.write_if_space(write)) {
-      return bytes;
-    }
-    std::unique_lock lock(mutex_);
-    if (changed_.wait_for(lock, pause, [this] { return stopping_; })) {
-      return std::nullopt;
-    }
+void StateThread::run_maintenance() {
+  while (!worker_.should_yield() && store_.tidy()) {
   }
-}
-
-std::optional<StateWrite> StateThread::next() {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return stopping_ || job_.has_value(); });
-  std::optional<StateWrite> job;
-  if (!stopping_) {
-    job.swap(job_);
-  }
-  return job;
-}
-
-bool StateThread::idle() {
-  const std::lock_guard lock(mutex_);
-  return !stopping_ && !job_.has_value();
 }
 
 SpaceWatch::SpaceWatch(std::string path, std::uint64_t reserve_bytes)

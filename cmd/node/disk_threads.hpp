@@ -3,6 +3,7 @@
 #include "core/kv/snapshot.hpp"
 #include "core/replica/effects.hpp"
 #include "core/types.hpp"
+#include "net/worker.hpp"
 #include "store/state/state.hpp"
 
 #include <chrono>
@@ -18,6 +19,10 @@ namespace graftd {
 
 // The thread that writes. One write at a time: the next one is handed over only when `done` of the
 // one before has been called, so there is no queue here to bound.
+//
+// This class does not use Worker (net/worker.hpp), because every commit passes through it and a
+// Worker task would cost a heap allocation per write. Unlike Worker, it also checks the free space
+// while it is idle, and attempts a write that is still pending at shutdown.
 class DiskThread {
  public:
   using Done = std::function<void(Duration took)>;
@@ -64,33 +69,27 @@ class DiskThread {
 
 // The thread that writes the state, in the background: it may take seconds, and nobody waits for
 // it. One that finds no space is tried again until there is. One write at a time, so there is no
-// queue here to bound; between them it tidies up.
+// queue here to bound; between them it tidies up. The destructor waits for a write in progress, but
+// not for free space.
 class StateThread {
  public:
   using Done = std::function<void(StateWritten written)>;
 
   // Owns the store from here on. `done` is called on this thread and has to find its own way back.
   StateThread(StateStore store, Done done);
-  // Waits for the write under way, but not for space.
-  ~StateThread();
-  StateThread(const StateThread&) = delete;
-  StateThread& operator=(const StateThread&) = delete;
 
+  // Starts a write. The previous write must have been reported through `done`.
   void submit(StateWrite write);
 
  private:
-  void run();
-  std::optional<StateWrite> next();
-  std::optional<std::uint64_t> write_when_there_is_space(const StateWrite& write);
-  bool idle();
+  // Writes and calls `done_`, retrying with backoff while the disk is full. Gives up at shutdown.
+  void write_and_report(const StateWrite& write);
+  // Runs the store's maintenance in steps until it is complete or other work arrives.
+  void run_maintenance();
 
   StateStore store_;
   Done done_;
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::optional<StateWrite> job_;
-  bool stopping_ = false;
-  std::thread thread_;
+  Worker worker_{{.thread_name = "graftd-state", .max_queued = 1}};
 };
 
 // For users without privileges, on the file system that `path` is on. One that does not tell has

@@ -1,14 +1,11 @@
 #include "net/auth/auth_service.hpp"
 
-#include <pthread.h>
 #include <utility>
 
 namespace graftd {
 
 Warden::Warden(Encryption encryption, std::function<void(const Audit&)> tell)
     : encryption_(encryption), tell_(std::move(tell)) {}
-
-Warden::~Warden() { stop_working(); }
 
 void Warden::adopt(Revision revision, std::string_view bytes) {
   if (revision.value <= revision_) {
@@ -35,45 +32,12 @@ std::shared_ptr<const RosterInForce> Warden::in_force() const {
 }
 
 bool Warden::work(Urgency urgency, std::function<void()> slow) {
-  const std::lock_guard lock(mutex_);
-  auto& waiting = urgency == Urgency::token ? urgent_ : patient_;
-  if (stopped_ || waiting.size() >= works_max) {
-    return false;
-  }
-  waiting.push_back(std::move(slow));
-  if (!worker_.joinable()) {
-    worker_ = std::thread([this] { work_on(); });
-  }
-  has_work_.notify_one();
-  return true;
+  return hasher_.submit(
+      std::move(slow),
+      urgency == Urgency::token ? Worker::Priority::high : Worker::Priority::normal);
 }
 
-void Warden::work_on() {
-  ::pthread_setname_np(::pthread_self(), "graftd-secrets");
-  for (;;) {
-    std::unique_lock lock(mutex_);
-    has_work_.wait(lock, [this] { return stopped_ || !urgent_.empty() || !patient_.empty(); });
-    if (stopped_) {
-      return;
-    }
-    auto& waiting = urgent_.empty() ? patient_ : urgent_;
-    const std::function<void()> slow = std::move(waiting.front());
-    waiting.pop_front();
-    lock.unlock();
-    slow();
-  }
-}
-
-void Warden::stop_working() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopped_ = true;
-  }
-  has_work_.notify_one();
-  if (worker_.joinable()) {
-    worker_.join();
-  }
-}
+void Warden::stop_working() { hasher_.stop(); }
 
 void Warden::audit(const Audit& audit, Instant now) {
   std::size_t before = 0;

@@ -1,17 +1,15 @@
 #pragma once
 
 #include "net/auth/auth_state.hpp"
+#include "net/worker.hpp"
 
 #include <atomic>
-#include <condition_variable>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 
 namespace graftd {
 
@@ -45,7 +43,6 @@ class Warden {
 
   // `tell` is called by whatever thread has something to tell.
   Warden(Encryption encryption, std::function<void(const Audit&)> tell);
-  ~Warden();
   Warden(const Warden&) = delete;
   Warden& operator=(const Warden&) = delete;
 
@@ -78,8 +75,6 @@ class Warden {
   void audit(const Audit& audit, Instant now);
 
  private:
-  void work_on();
-
   const Encryption encryption_;
   const std::function<void(const Audit&)> tell_;
   std::function<void()> changed_ = [] {};
@@ -88,13 +83,10 @@ class Warden {
 
   mutable std::mutex mutex_;
   std::shared_ptr<const RosterInForce> in_force_ = std::make_shared<RosterInForce>();
-  std::deque<std::function<void()>> urgent_;
-  std::deque<std::function<void()>> patient_;
-  std::condition_variable has_work_;
-  bool stopped_ = false;
-  std::thread worker_;  // from the first work on
   Instant second_began_{};
   std::size_t refusals_ = 0;  // in that second
+
+  Worker hasher_{{.thread_name = "graftd-secrets", .max_queued = works_max}};
 };
 
 }  // namespace graftd

@@ -2,6 +2,7 @@
 
 #include "core/host_port.hpp"
 #include "net/http/client.hpp"
+#include "net/thread.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <climits>
@@ -10,12 +11,10 @@
 #include <atomic>
 #include <cerrno>
 #include <chrono>
-#include <csignal>
 #include <cstring>
 #include <fcntl.h>
 #include <optional>
 #include <poll.h>
-#include <pthread.h>
 #include <stdexcept>
 #include <system_error>
 #include <unistd.h>
@@ -170,16 +169,6 @@ class VizorSink : public EventSink {
 
 }  // namespace
 
-std::thread start_quiet_thread(std::function<void()> run) {
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  std::thread thread(std::move(run));
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  return thread;
-}
-
 EventSinkRunner::EventSinkRunner(std::string name,
                                  std::unique_ptr<EventSink> sink,
                                  EventSinkLimits limits,
@@ -188,7 +177,7 @@ EventSinkRunner::EventSinkRunner(std::string name,
       sink_(std::move(sink)),
       limits_(limits),
       on_gap_(std::move(on_gap)),
-      thread_(start_quiet_thread([this] { run(); })) {}
+      thread_(start_background_thread("graftd-" + name_, [this] { run(); })) {}
 
 EventSinkRunner::~EventSinkRunner() {
   finish(Clock::now());
@@ -248,7 +237,6 @@ bool EventSinkRunner::out_of_time() const {
 }
 
 void EventSinkRunner::run() {
-  pthread_setname_np(pthread_self(), ("graftd-" + name_).c_str());
   while (const auto batch = take()) {
     deliver(*batch);
   }

@@ -111,10 +111,6 @@ class EventSinkRunner {
   std::thread thread_;
 };
 
-// A thread that no signal is delivered to, so that they reach the one that waits for them, and a
-// write to a closed pipe is an error instead of the end of the process.
-std::thread start_quiet_thread(std::function<void()> run);
-
 // Lines to a descriptor that somebody else owns, such as stdout. A pipe that nobody reads blocks
 // nothing but this sink.
 std::unique_ptr<EventSink> make_descriptor_sink(int descriptor);

@@ -2,9 +2,9 @@
 
 #include "net/sinks/queue.hpp"
 #include "net/sinks/sinks.hpp"
+#include "net/thread.hpp"
 #include "net/url_userinfo.hpp"
 
-#include <pthread.h>
 #include <thread>
 #include <utility>
 
@@ -56,7 +56,7 @@ EventStream::State::State(const EventStreamOptions& options, Encode encoding, On
              make_vizor_sink(options.vizor, {options.certificates, token_in_url(options.vizor)}),
              limits);
   }
-  encoder = start_quiet_thread([this] { run(); });
+  encoder = start_background_thread("graftd-events", [this] { run(); });
 }
 
 void EventStream::State::add_sink(std::string name,
@@ -67,7 +67,6 @@ void EventStream::State::add_sink(std::string name,
 }
 
 void EventStream::State::run() {
-  pthread_setname_np(pthread_self(), "graftd-events");
   for (bool closed = false; !closed;) {
     const EventQueue::Taken taken = queue.take();
     closed = taken.closed;

@@ -1,6 +1,6 @@
 #include "net/tls/certificates.hpp"
 
-#include "net/tls/handshake_worker.hpp"
+#include "net/thread.hpp"
 #include "net/tls/openssl.hpp"
 
 #include <algorithm>
@@ -252,7 +252,7 @@ Certificates::Certificates(CertificatesOptions options)
   }
   state.warn_of_end();
   if (state.options.serves) {
-    state.watcher = start_deaf_thread("graftd-certs", [&state] { state.watch(); });
+    state.watcher = start_background_thread("graftd-certs", [&state] { state.watch(); });
   }
 }
 

@@ -1,13 +1,16 @@
 #include "net/tls/socket.hpp"
 
 #include "net/tls/certificates.hpp"
-#include "net/tls/handshake_worker.hpp"
+#include "net/worker.hpp"
 
+#include <boost/asio/execution_context.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
 #include <atomic>
+#include <optional>
+#include <tuple>
 
 namespace graftd {
 
@@ -22,6 +25,33 @@ bool may_begin_tls(std::string_view first, bool tolerates_plain) {
   return std::string_view("\x16\x03").starts_with(first.substr(0, 2)) &&
          (first.back() != '\0' || !tolerates_plain);
 }
+
+// Runs the TLS handshakes of one event loop on a separate thread. A handshake needs about a
+// millisecond of CPU time, which a loop cannot spare a thousand times a second.
+//
+// The priorities alternate, because unauthenticated clients can cause handshakes of either. The
+// queue needs no limit of its own: a connection has at most one task at a time, and the number of
+// connections is limited. As an Asio service, the worker stops before the loop destroys anything
+// that its tasks refer to.
+class HandshakeService : public asio::execution_context::service {
+ public:
+  static inline asio::execution_context::id id;
+
+  explicit HandshakeService(asio::execution_context& loop) : service(loop) {}
+
+  // Drops `task` if the loop is shutting down.
+  void submit(Worker::Priority priority, Worker::Task task) {
+    if (worker_) {
+      std::ignore = worker_->submit(std::move(task), priority);
+    }
+  }
+
+ private:
+  void shutdown() override { worker_.reset(); }
+
+  std::optional<Worker> worker_{
+      Worker::Options{.thread_name = "graftd-tls", .scheduling = Worker::Scheduling::alternating}};
+};
 
 }  // namespace
 
@@ -63,15 +93,16 @@ struct TlsSocket<Executor>::Shaking : std::enable_shared_from_this<Shaking> {
 
   // The worker keeps no share of this, so that whatever `done` holds ends on the loop.
   void compute() {
-    work_beside(asio::query(loop.get_executor(), asio::execution::context),
-                is_urgent,
-                [self = this->shared_from_this()]() mutable {
-                  if (!self->given_up) {
-                    self->result = self->session->shake_hands();
-                  }
-                  const Executor back = self->loop.get_executor();
-                  asio::post(back, [same = std::move(self)] { same->send(); });
-                });
+    auto& context = asio::query(loop.get_executor(), asio::execution::context);
+    asio::use_service<HandshakeService>(context).submit(
+        is_urgent ? Worker::Priority::high : Worker::Priority::normal,
+        [self = this->shared_from_this()]() mutable {
+          if (!self->given_up) {
+            self->result = self->session->shake_hands();
+          }
+          const Executor back = self->loop.get_executor();
+          asio::post(back, [same = std::move(self)] { same->send(); });
+        });
   }
 
   void send() {

@@ -1,6 +1,7 @@
 #include "viz/server/explain.hpp"
 
 #include "core/json_writer.hpp"
+#include "net/worker.hpp"
 #include "viz/check/checker.hpp"
 #include "viz/eventlog/event_log.hpp"
 #include "viz/explain/logs.hpp"
@@ -10,7 +11,6 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <pthread.h>
 #include <stdexcept>
 #include <utility>
 
@@ -20,6 +20,9 @@ namespace {
 
 // Of all events in one answer; more are left out.
 constexpr std::size_t explained_bytes_max = std::size_t{128} << 20;
+
+// The limit on uploads that are queued or being analyzed. An analysis can take seconds.
+constexpr std::size_t max_unfinished_uploads = 2;
 
 // name="x" or name=x among the parameters of a header.
 std::string parameter_of(std::string_view header, std::string_view name) {
@@ -56,8 +59,10 @@ void read_files(const std::vector<DroppedFile>& files, foreign::Logs& logs) {
   logs.finish();
 }
 
-HttpResponse answer_to(const ExplainWorker::Job& job) {
-  const auto files = files_in_form(job.content_type, job.body);
+HttpResponse explain_upload(std::string_view content_type,
+                            std::string_view body,
+                            std::int64_t now_us) {
+  const auto files = files_in_form(content_type, body);
   if (!files || files->empty()) {
     return bad_request(
         "the body must be a multipart form with files: curl -F f=@node0.log URL/api/explain");
@@ -65,7 +70,7 @@ HttpResponse answer_to(const ExplainWorker::Job& job) {
   try {
     return {.status = 200,
             .headers = {{"Content-Type", "application/x-ndjson"}},
-            .body = explain_files(*files, job.now_us)};
+            .body = explain_files(*files, now_us)};
   } catch (const std::runtime_error& error) {
     return bad_request(error.what());
   }
@@ -135,63 +140,26 @@ std::string explain_files(const std::vector<DroppedFile>& files, std::int64_t no
   return answer + "}\n" + events;
 }
 
-ExplainWorker::ExplainWorker() : thread_([this] { run(); }) {}
-
-ExplainWorker::~ExplainWorker() {
-  {
-    const std::lock_guard lock(mutex_);
-    ends_ = true;
-  }
-  changed_.notify_all();
-  thread_.join();
-}
-
-bool ExplainWorker::submit(Job job) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (jobs_.size() >= jobs_max) {
-      return false;
-    }
-    jobs_.push_back(std::move(job));
-  }
-  changed_.notify_all();
-  return true;
-}
-
-void ExplainWorker::run() {
-  pthread_setname_np(pthread_self(), "graftd-explain");
-  std::unique_lock lock(mutex_);
-  for (;;) {
-    changed_.wait(lock, [this] { return ends_ || !jobs_.empty(); });
-    if (ends_) {
-      return;
-    }
-    const Job& job = jobs_.front();  // others are added behind it
-    lock.unlock();
-    job.done(answer_to(job));
-    lock.lock();
-    jobs_.pop_front();
-  }
-}
-
 void VizorServer::State::explain(HttpRequest request, const HttpRespond& respond) {
   if (explainer == nullptr) {
-    explainer = std::make_unique<ExplainWorker>();
+    explainer = std::make_unique<Worker>(
+        Worker::Options{.thread_name = "graftd-explain", .max_unfinished = max_unfinished_uploads});
   }
   const std::string* type = request.header("content-type");
-  ExplainWorker::Job job{.content_type = type == nullptr ? std::string() : *type,
-                         .body = std::move(request.body),
-                         .now_us = clock.now_us(),
-                         .done = {}};
-  job.done = [weak = weak_from_this(), respond, &io = loop](HttpResponse answer) {
-    boost::asio::post(io, [weak, respond, answer = std::move(answer)]() mutable {
-      const auto self = weak.lock();
-      if (self && !self->ended) {
-        respond(std::move(answer));
+  Worker::Task task = [content_type = type == nullptr ? std::string() : *type,
+                       body = std::move(request.body),
+                       now_us = clock.now_us(),
+                       weak = weak_from_this(),
+                       respond,
+                       &io = loop] {
+    HttpResponse response = explain_upload(content_type, body, now_us);
+    boost::asio::post(io, [weak, respond, response = std::move(response)]() mutable {
+      if (const auto self = weak.lock(); self && !self->ended) {
+        respond(std::move(response));
       }
     });
   };
-  if (!explainer->submit(std::move(job))) {
+  if (!explainer->submit(std::move(task))) {
     respond(busy_error("vizor is busy analyzing other logs; retry in a second"));
   }
 }

@@ -1,8 +1,9 @@
 #include "viz/server/ingest_worker.hpp"
 
+#include "net/thread.hpp"
+
 #include <chrono>
 #include <optional>
-#include <pthread.h>
 #include <utility>
 
 namespace graftd::viz {
@@ -29,7 +30,7 @@ IngestWorker::IngestWorker(IngestQueueLimits limits,
                                std::string_view node,
                                std::int64_t now_us) { files_->append(document, node, now_us); });
   }
-  thread_ = std::thread([this] { run(); });
+  thread_ = start_background_thread("graftd-ingest", [this] { run(); });
 }
 
 IngestWorker::~IngestWorker() {
@@ -157,7 +158,6 @@ bool IngestWorker::wait_until_taken() {
 }
 
 void IngestWorker::run() {
-  pthread_setname_np(pthread_self(), "graftd-ingest");
   while (true) {
     if (std::optional<Reading> reading = wait()) {
       read(std::move(*reading));

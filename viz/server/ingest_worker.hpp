@@ -31,6 +31,11 @@ struct IngestQueueLimits {
 
 // Reads bodies on a thread of its own, so that a large one does not hold up pages and other
 // senders.
+//
+// This class does not use Worker (net/worker.hpp), because its loop is a scheduler rather than a
+// task queue: it interleaves partly read bodies with new ones under a byte budget, blocks while the
+// owner is behind, and flushes on a timer. On top of Worker it would still need its own queues,
+// lock and stop flag.
 class IngestWorker {
  public:
   // From its thread; `post` brings a call to the thread of the owner, and `now` tells the time

@@ -289,14 +289,18 @@ void VizorServer::State::command(const HttpRequest& request, const HttpRespond& 
   if (gate) {
     gate->tell_allowed(request, audit_words(std::get<CommandLine>(read)));
   }
-  const auto answer = [weak = weak_from_this(), respond, &io = loop](CommandOutcome outcome) {
-    boost::asio::post(io, [weak, respond, outcome = std::move(outcome)] {
+  Worker::Task task = [line = std::move(std::get<CommandLine>(read)),
+                       &execute = options.carry_out,
+                       weak = weak_from_this(),
+                       respond,
+                       &io = loop] {
+    boost::asio::post(io, [weak, respond, outcome = execute(line)] {
       if (const auto self = weak.lock(); self && !self->ended) {
         respond(json_response(200, to_json(outcome)));
       }
     });
   };
-  if (!commands->submit(std::move(std::get<CommandLine>(read)), answer)) {
+  if (!commands->submit(std::move(task))) {
     respond(busy());
   }
 }

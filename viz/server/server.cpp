@@ -14,6 +14,9 @@
 namespace graftd::viz {
 namespace {
 
+// The limit on commands from the web UI that are queued or running.
+constexpr std::size_t max_unfinished_commands = 8;
+
 // While something waits to settle or to be sent, and while nothing does.
 constexpr Duration tick_fast = std::chrono::milliseconds(8);
 constexpr Duration tick_slow = std::chrono::milliseconds(250);
@@ -115,7 +118,8 @@ void VizorServer::State::begin() {
       std::move(ingest),
       std::move(files));
   if (options.carry_out) {
-    commands = std::make_unique<CommandWorker>(options.carry_out);
+    commands = std::make_unique<Worker>(Worker::Options{.thread_name = "graftd-command",
+                                                        .max_unfinished = max_unfinished_commands});
   }
   arm(tick_slow);
 }

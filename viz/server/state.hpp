@@ -4,6 +4,7 @@
 #include "net/http/server.hpp"
 #include "net/http/websocket.hpp"
 #include "net/metrics/process.hpp"
+#include "net/worker.hpp"
 #include "viz/eventlog/event_log.hpp"
 #include "viz/server/assets.hpp"
 #include "viz/server/authenticator.hpp"
@@ -115,8 +116,8 @@ struct VizorServer::State : std::enable_shared_from_this<State> {
   std::optional<Gate> gate;  // nothing: everybody may do everything
   std::unique_ptr<HttpServer> server;
   std::unique_ptr<IngestWorker> worker;
-  std::unique_ptr<ExplainWorker> explainer;  // null until somebody drops logs
-  std::unique_ptr<CommandWorker> commands;   // null: pages may not command nodes
+  std::unique_ptr<Worker> explainer;  // null until somebody drops logs
+  std::unique_ptr<Worker> commands;   // null: pages may not command nodes
   std::vector<std::unique_ptr<Source>> sources;
   Classroom* classroom = nullptr;  // one of the sources; null: there are no lessons
   std::uint16_t beats_port = 0;
