@@ -33,6 +33,11 @@ std::vector<BenchTarget> resolve_targets(const std::vector<HostPort>& endpoints)
 
 // One keep-alive connection with one request under way at a time. It connects when there is
 // something to send; after a failure it goes to the next target. Not to be moved while it works.
+//
+// The load generator does not use the blocking HttpConnection, which would need a thread for each
+// connection and calls poll(2) at least twice for each request. That CPU time would be
+// taken from the server under test. This class has no HTTP code of its own: Beast reads the
+// response.
 class BenchConnection {
  public:
   // Why there is no answer, as a class of errors: "refused", "timed out", "broken"; empty when

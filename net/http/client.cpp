@@ -1,28 +1,25 @@
 #include "net/http/client.hpp"
 
-#include "core/ascii.hpp"
+#include "net/blocking_socket.hpp"
 #include "net/dns_resolver.hpp"
+#include "net/http/response_parser.hpp"
 #include "net/http/syntax.hpp"
 #include "net/tls/session.hpp"
 
-#include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
+#include <boost/beast/http/error.hpp>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <memory>
-#include <netinet/tcp.h>
 #include <optional>
 #include <poll.h>
 #include <span>
 #include <stdexcept>
 #include <string_view>
 #include <sys/socket.h>
-#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -32,42 +29,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Waits until the socket is ready; false at the deadline.
-bool wait_for(int socket, short events, Clock::time_point deadline) {
-  for (;;) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
-    pollfd entry{.fd = socket, .events = events, .revents = 0};
-    const int wait_ms = static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 1 << 30));
-    const int ready = ::poll(&entry, 1, wait_ms);
-    if (ready > 0) {
-      return true;
-    }
-    if (ready == 0) {
-      return false;
-    }
-    if (errno != EINTR) {
-      return true;  // the call that follows says what is wrong
-    }
-  }
-}
-
-// Returns an errno, 0 when the socket is connected.
-int connect_socket(int socket, const addrinfo& address, Clock::time_point deadline) {
-  if (::connect(socket, address.ai_addr, address.ai_addrlen) == 0) {
-    return 0;
-  }
-  if (errno != EINPROGRESS) {
-    return errno;
-  }
-  if (!wait_for(socket, POLLOUT, deadline)) {
-    return ETIMEDOUT;
-  }
-  int error = 0;
-  socklen_t size = sizeof(error);
-  ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
-  return error;
-}
-
 boost::system::result<int, HttpFailure> open_connection(const HostPort& endpoint,
                                                         Duration timeout) {
   const std::string where = "cannot connect to " + to_string(endpoint) + ": ";
@@ -76,22 +37,13 @@ boost::system::result<int, HttpFailure> open_connection(const HostPort& endpoint
   if (!addresses) {
     return HttpFailure{false, where + addresses.error().message};
   }
-  int error = ENOENT;
-  for (const addrinfo* address = addresses->get(); address != nullptr; address = address->ai_next) {
-    const int socket = ::socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    error = socket < 0 ? errno : connect_socket(socket, *address, deadline);
-    if (socket >= 0 && error == 0) {
-      const int on = 1;
-      ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-      return {boost::system::in_place_value, socket};
-    }
-    if (socket >= 0) {
-      ::close(socket);
-    }
+  const boost::system::result<int> socket = connect_tcp(addresses->get(), deadline);
+  if (!socket) {
+    const bool timed_out = socket.error() == boost::system::errc::timed_out;
+    return HttpFailure{
+        false, where + (timed_out ? "no response before the timeout" : socket.error().message())};
   }
-  return HttpFailure{false,
-                     where + (error == ETIMEDOUT ? "no response before the timeout"
-                                                 : std::generic_category().message(error))};
+  return {boost::system::in_place_value, *socket};
 }
 
 Transfer transfer_of(ssize_t size) {
@@ -172,7 +124,7 @@ Handshake HttpWire::shake_hands(Deadline deadline) {
   for (;;) {
     const std::optional<Handshake> done = tls_->shake_hands();
     while (tls_->flush(socket_) == boost::asio::error::would_block &&
-           wait_for(socket_, POLLOUT, deadline)) {
+           wait_for_socket(socket_, POLLOUT, deadline)) {
     }
     if (done) {
       return *done;
@@ -203,7 +155,7 @@ std::optional<HttpFailure> HttpWire::send_all(std::string_view text, Deadline de
     if (sent.error && sent.error != boost::asio::error::would_block) {
       return HttpFailure{sent_some, "sending the request failed: " + sent.error.message()};
     }
-    if (sent.error && !wait_for(socket_, POLLOUT, deadline)) {
+    if (sent.error && !wait_for_socket(socket_, POLLOUT, deadline)) {
       return HttpFailure{sent_some, "timeout while sending the request"};
     }
   }
@@ -228,7 +180,8 @@ Transfer HttpWire::receive(std::span<char> into, Deadline deadline) {
 
 Transfer HttpWire::receive_plain(std::span<char> into, Deadline deadline) const {
   Transfer got{boost::asio::error::would_block};
-  while (got.error == boost::asio::error::would_block && wait_for(socket_, POLLIN, deadline)) {
+  while (got.error == boost::asio::error::would_block &&
+         wait_for_socket(socket_, POLLIN, deadline)) {
     got = transfer_of(::recv(socket_, into.data(), into.size(), 0));
   }
   return got.error || got.size > 0 ? got : Transfer{boost::asio::error::eof};
@@ -242,9 +195,6 @@ std::optional<HttpFailure> HttpWire::refusal() const {
 }
 
 namespace {
-
-namespace http = boost::beast::http;
-using Parser = http::response_parser<http::string_body>;
 
 HttpFailure not_sent(std::string message) { return {false, std::move(message)}; }
 
@@ -279,129 +229,79 @@ bool has_line_break(const HttpRequest& request) {
          });
 }
 
-HttpResponse to_response(Parser& parser) {
-  HttpResponse response;
-  auto& message = parser.get();
-  response.status = message.result_int();
-  for (const auto& field : message) {
-    response.headers.emplace_back(lower(std::string(field.name_string())),
-                                  std::string(field.value()));
+// Converts the result of ResponseParser::feed(). Returns nullopt if there was no error.
+std::optional<HttpFailure> parse_failure(const boost::system::error_code& error) {
+  if (!error) {
+    return std::nullopt;
   }
-  response.body = std::move(message.body());
-  return response;
+  if (error == boost::beast::http::error::body_limit ||
+      error == boost::beast::http::error::header_limit) {
+    return maybe_handled("the response exceeds this client's size limit");
+  }
+  return maybe_handled("the response is not valid HTTP: " + error.message());
 }
 
-// Reads one answer off the socket, through interim ones (1xx).
-class AnswerReader {
- public:
-  AnswerReader(HttpWire& wire, bool head_only, const HttpClientLimits& limits)
-      : wire_(wire), head_only_(head_only), limits_(limits) {
-    begin();
+// Waits for the next bytes of the response and parses them. Returns nullopt on success.
+std::optional<HttpFailure> receive_and_parse(HttpWire& wire,
+                                             ResponseParser& parser,
+                                             Clock::time_point deadline,
+                                             std::string_view timeout_message) {
+  std::array<char, 16384> buffer{};
+  const Transfer received = wire.receive(buffer, deadline);
+  if (!received.error) {
+    return parse_failure(parser.feed({buffer.data(), received.size}));
   }
-
-  std::optional<HttpFailure> read(Clock::time_point deadline) {
-    for (;;) {
-      if (std::optional<HttpFailure> failure = parse()) {
-        return failure;
-      }
-      if (parser_->is_done()) {
-        if (parser_->get().result_int() / 100 != 1) {
-          return std::nullopt;
-        }
-        begin();
-        continue;
-      }
-      if (std::optional<HttpFailure> failure =
-              receive(deadline, "no response before the timeout")) {
-        return failure;
-      }
-    }
+  if (received.error == boost::asio::error::would_block) {
+    return maybe_handled(std::string(timeout_message));
   }
+  if (received.error != boost::asio::error::eof) {
+    return wire.refusal().value_or(maybe_handled(
+        "the connection was lost before the response arrived: " + received.error.message()));
+  }
+  if (!parser.feed_eof()) {
+    return maybe_handled("the server closed the connection before the response arrived");
+  }
+  return std::nullopt;
+}
 
-  std::optional<HttpFailure> follow(Duration silence_max, const HttpConnection::Take& take) {
-    parser_->body_limit(boost::none);
-    const std::string silent =
-        "no data received for " + std::to_string(silence_max / std::chrono::seconds(1)) + " s";
-    for (;;) {
-      if (std::optional<HttpFailure> failure = parse()) {
-        return failure;
-      }
-      const bool is_success = parser_->is_header_done() && parser_->get().result_int() == 200;
-      const std::string part =
-          is_success ? std::exchange(parser_->get().body(), {}) : std::string();
-      const bool is_enough = !part.empty() && !take(part);
-      if (is_enough || parser_->is_done()) {
-        return std::nullopt;
-      }
-      if (std::optional<HttpFailure> failure = receive(Clock::now() + silence_max, silent)) {
-        return failure;
-      }
+// Reads until `parser` holds a complete final response, skipping interim (1xx) ones.
+std::optional<HttpFailure> read_response(HttpWire& wire,
+                                         ResponseParser& parser,
+                                         Clock::time_point deadline) {
+  std::optional<HttpFailure> failure;
+  while (!failure) {
+    if (!parser.is_done()) {
+      failure = receive_and_parse(wire, parser, deadline, "no response before the timeout");
+    } else if (parser.response().status / 100 == 1) {
+      failure = parse_failure(parser.start_next_response());
+    } else {
+      break;
     }
   }
+  return failure;
+}
 
-  Parser& parser() { return *parser_; }
-
-  bool may_keep_connection() const { return parser_->keep_alive() && pending_.empty() && !ended_; }
-
- private:
-  void begin() {
-    parser_ = std::make_unique<Parser>();
-    parser_->header_limit(static_cast<std::uint32_t>(limits_.header_bytes_max));
-    parser_->body_limit(limits_.body_bytes_max);
-    parser_->eager(true);
-    parser_->skip(head_only_);
+// Reads a response until it is complete or `on_body` returns false. Passes the body of a 200
+// response to `on_body` as it arrives, and leaves any other body in `parser`.
+std::optional<HttpFailure> stream_response(HttpWire& wire,
+                                           ResponseParser& parser,
+                                           Duration idle_timeout,
+                                           const HttpConnection::Take& on_body) {
+  const std::string timeout_message =
+      "no data received for " + std::to_string(idle_timeout / std::chrono::seconds(1)) + " s";
+  while (!parser.is_done()) {
+    if (auto failure =
+            receive_and_parse(wire, parser, Clock::now() + idle_timeout, timeout_message)) {
+      return failure;
+    }
+    HttpResponse& response = parser.response();
+    if (response.status == 200 && !response.body.empty() &&
+        !on_body(std::exchange(response.body, {}))) {
+      break;
+    }
   }
-
-  std::optional<HttpFailure> receive(Clock::time_point deadline, std::string_view too_late) {
-    std::array<char, 16384> bytes{};
-    const Transfer got = wire_.receive(bytes, deadline);
-    if (!got.error) {
-      pending_.append(bytes.data(), got.size);
-      return std::nullopt;
-    }
-    if (got.error == boost::asio::error::would_block) {
-      return maybe_handled(std::string(too_late));
-    }
-    if (got.error != boost::asio::error::eof) {
-      return wire_.refusal().value_or(maybe_handled(
-          "the connection was lost before the response arrived: " + got.error.message()));
-    }
-    ended_ = true;
-    boost::system::error_code ec;
-    if (parser_->got_some()) {
-      parser_->put_eof(ec);
-    }
-    if (ec || !parser_->is_done()) {
-      return maybe_handled("the server closed the connection before the response arrived");
-    }
-    return std::nullopt;
-  }
-
-  std::optional<HttpFailure> parse() {
-    while (!pending_.empty() && !parser_->is_done()) {
-      boost::system::error_code ec;
-      const std::size_t used = parser_->put(boost::asio::buffer(pending_), ec);
-      pending_.erase(0, used);
-      if (ec == http::error::need_more) {
-        return std::nullopt;
-      }
-      if (ec == http::error::body_limit || ec == http::error::header_limit) {
-        return maybe_handled("the response exceeds this client's size limit");
-      }
-      if (ec) {
-        return maybe_handled("the response is not valid HTTP: " + ec.message());
-      }
-    }
-    return std::nullopt;
-  }
-
-  HttpWire& wire_;
-  bool head_only_;
-  const HttpClientLimits& limits_;
-  std::unique_ptr<Parser> parser_;
-  std::string pending_;
-  bool ended_ = false;
-};
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -447,18 +347,18 @@ boost::system::result<HttpResponse, HttpFailure> HttpConnection::follow(const Ht
   if (failure) {
     return *std::move(failure);
   }
-  AnswerReader answer(*wire_, false, limits_);
+  ResponseParser parser({.max_header_bytes = limits_.header_bytes_max});
   failure = wire_->send_all(request_text(request, endpoint_, credentials_.token),
                             Clock::now() + silence_max);
   if (!failure) {
-    failure = answer.follow(silence_max, take);
+    failure = stream_response(*wire_, parser, silence_max, take);
   }
   close();
   if (failure) {
     failure->message = to_string(endpoint_) + ": " + failure->message;
     return *std::move(failure);
   }
-  return to_response(answer.parser());
+  return std::move(parser.response());
 }
 
 boost::system::result<HttpResponse, HttpFailure> HttpConnection::call(const HttpRequest& request,
@@ -468,20 +368,23 @@ boost::system::result<HttpResponse, HttpFailure> HttpConnection::call(const Http
   }
   const Clock::time_point deadline = Clock::now() + timeout;
   const std::string text = request_text(request, endpoint_, credentials_.token);
-  AnswerReader answer(*wire_, request.method == "HEAD", limits_);
+  ResponseParser parser({.max_header_bytes = limits_.header_bytes_max,
+                         .max_body_bytes = limits_.body_bytes_max,
+                         .skip_body = request.method == "HEAD"});
   std::optional<HttpFailure> failure = wire_->send_all(text, deadline);
   // A server that refuses a request early may have answered before it had all of it.
-  std::optional<HttpFailure> silence = answer.read(failure ? Clock::now() : deadline);
+  std::optional<HttpFailure> silence =
+      read_response(*wire_, parser, failure ? Clock::now() : deadline);
   if (silence) {
     close();
     HttpFailure& told = failure && !silence->lasts ? *failure : *silence;
     told.message = to_string(endpoint_) + ": " + told.message;
     return std::move(told);
   }
-  if (failure || !answer.may_keep_connection()) {
+  if (failure || !parser.can_reuse_connection()) {
     close();
   }
-  return to_response(answer.parser());
+  return std::move(parser.response());
 }
 
 }  // namespace graftd

@@ -1,5 +1,7 @@
 #include "net/http/unix_get.hpp"
 
+#include "net/http/response_parser.hpp"
+
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
@@ -7,7 +9,6 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
-#include <boost/beast/http/basic_parser.hpp>
 
 #include <array>
 #include <chrono>
@@ -18,56 +19,11 @@ namespace graftd {
 
 namespace {
 
-namespace http = boost::beast::http;
-using boost::beast::string_view;
 using boost::system::error_code;
 using Local = boost::asio::local::stream_protocol;
 
 // How long an engine may take until the head of an endless answer is here.
 constexpr Duration head_timeout = std::chrono::seconds(20);
-constexpr std::uint32_t header_bytes_max = 16 << 10;
-
-// Hands the body on as it is parsed; keeps nothing.
-class BodyParser : public http::basic_parser<false> {
- public:
-  explicit BodyParser(std::function<void(std::string_view)> on_body)
-      : on_body_(std::move(on_body)) {
-    header_limit(header_bytes_max);
-    body_limit(boost::none);
-    eager(true);
-  }
-
-  unsigned status = 0;
-
- private:
-  void on_request_impl(http::verb, string_view, string_view, int, error_code&) override {}
-
-  void on_response_impl(int code, string_view, int, error_code&) override {
-    status = static_cast<unsigned>(code);
-  }
-
-  void on_field_impl(http::field, string_view, string_view, error_code&) override {}
-
-  void on_header_impl(error_code&) override {}
-
-  void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
-
-  std::size_t on_body_impl(string_view body, error_code&) override {
-    on_body_({body.data(), body.size()});
-    return body.size();
-  }
-
-  void on_chunk_header_impl(std::uint64_t, string_view, error_code&) override {}
-
-  std::size_t on_chunk_body_impl(std::uint64_t, string_view body, error_code&) override {
-    on_body_({body.data(), body.size()});
-    return body.size();
-  }
-
-  void on_finish_impl(error_code&) override {}
-
-  std::function<void(std::string_view)> on_body_;
-};
 
 }  // namespace
 
@@ -79,11 +35,11 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
         handlers(std::move(given)),
         request("GET " + target +
                 " HTTP/1.1\r\nHost: docker\r\nUser-Agent: graftd\r\nConnection: close\r\n\r\n"),
-        parser([this](std::string_view bytes) {
+        parser({.on_body = [this](std::string_view bytes) {
           if (!ended) {
-            handlers.on_bytes(parser.status, bytes);
+            handlers.on_bytes(parser.response().status, bytes);
           }
-        }) {}
+        }}) {}
 
   void start(const std::string& path) {
     // A path that does not fit into a socket address would throw.
@@ -135,18 +91,9 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
     if (ended) {
       return;
     }
-    pending.append(chunk.data(), size);
     const auto self = shared_from_this();  // a handler may let go of the last one
-    error_code ec;
-    while (!pending.empty() && !parser.is_done() && !ended) {
-      const std::size_t used = parser.put(boost::asio::buffer(pending), ec);
-      pending.erase(0, used);
-      if (ec == http::error::need_more) {
-        break;
-      }
-      if (ec) {
-        return end("the response is not valid HTTP: " + ec.message());
-      }
+    if (const error_code ec = parser.feed({chunk.data(), size})) {
+      return end("the response is not valid HTTP: " + ec.message());
     }
     if (parser.is_done()) {
       return end("");
@@ -161,11 +108,7 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
     if (ended) {
       return;
     }
-    error_code ec;
-    if (why == boost::asio::error::eof && parser.got_some()) {
-      parser.put_eof(ec);
-    }
-    const bool whole = !ec && parser.is_done();
+    const bool whole = why == boost::asio::error::eof && parser.feed_eof();
     end(whole ? "" : "the connection was lost: " + why.message());
   }
 
@@ -174,7 +117,7 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
       return;
     }
     stop();
-    handlers.on_end(parser.is_header_done() ? parser.status : 0, why);
+    handlers.on_end(parser.is_header_done() ? parser.response().status : 0, why);
   }
 
   void stop() {
@@ -189,9 +132,8 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
   Duration timeout;
   UnixGetHandlers handlers;
   std::string request;
-  BodyParser parser;
+  ResponseParser parser;
   std::array<char, 16384> chunk{};
-  std::string pending;
   bool sent = false;
   bool paused = false;
   bool reading = false;

@@ -23,6 +23,10 @@ struct UnixGetHandlers {
 // One GET over a Unix socket, on a connection of its own, with an answer of any length: that is how
 // container engines are asked and followed. On the loop's thread. Destroyed, it calls nobody; a
 // handler may destroy it.
+//
+// This class shares ResponseParser with HttpConnection but is asynchronous: vizor follows the log
+// of every container on one event loop and must pause or cancel a stream at any time. A blocking
+// client would need a thread for each container.
 class UnixGet {
  public:
   // The whole answer must be here within `timeout`; zero: it may take for ever, once it has begun.

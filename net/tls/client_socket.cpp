@@ -1,5 +1,6 @@
 #include "net/tls/client_socket.hpp"
 
+#include "net/blocking_socket.hpp"
 #include "net/dns_resolver.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/tls/openssl.hpp"
@@ -9,8 +10,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdexcept>
 #include <sys/socket.h>
@@ -34,50 +33,13 @@ struct ClientSocket::State {
     return std::max(Duration(0), std::chrono::ceil<Duration>(deadline - Deadline::clock::now()));
   }
 
-  // Returns false at the deadline.
-  bool wait(int events, Deadline deadline) const {
-    for (;;) {
-      pollfd entry{.fd = socket, .events = static_cast<short>(events), .revents = 0};
-      const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(time_left(deadline));
-      const int ready = ::poll(&entry, 1, static_cast<int>(timeout.count()));
-      if (ready >= 0 || errno != EINTR) {
-        return ready > 0;
-      }
-    }
-  }
-
-  // Returns 0 or an errno value.
-  int connect_to(const addrinfo& address, Deadline deadline) {
-    socket = ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (socket < 0) {
-      return errno;
-    }
-    const int on = 1;
-    ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    int error = ::connect(socket, address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
-    if (error == EINPROGRESS) {
-      error = ETIMEDOUT;
-      socklen_t size = sizeof error;
-      if (wait(POLLOUT, deadline)) {
-        ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
-      }
-    }
-    if (error != 0) {
-      ::close(std::exchange(socket, -1));
-    }
-    return error;
-  }
-
   void connect(const HostPort& server, Deadline deadline) {
     const auto addresses = look_up(server.host, server.port, time_left(deadline));
-    int error = EADDRNOTAVAIL;
-    for (const addrinfo* it = addresses.value().get(); it != nullptr && error != 0;
-         it = it->ai_next) {
-      error = connect_to(*it, deadline);
+    const boost::system::result<int> connected = connect_tcp(addresses.value().get(), deadline);
+    if (!connected) {
+      throw std::system_error(connected.error().value(), std::generic_category(), "cannot connect");
     }
-    if (error != 0) {
-      throw std::system_error(error, std::generic_category(), "cannot connect");
-    }
+    socket = *connected;
   }
 
   void handshake(std::string host, std::string_view protocol, Deadline deadline) {
@@ -121,7 +83,8 @@ struct ClientSocket::State {
 
   // The result points into `buffer`, and is empty at the deadline.
   std::string_view receive_raw(Deadline deadline) {
-    for (flush(); wait(unsent.empty() ? POLLIN : POLLIN | POLLOUT, deadline); flush()) {
+    for (flush(); wait_for_socket(socket, unsent.empty() ? POLLIN : POLLIN | POLLOUT, deadline);
+         flush()) {
       const ssize_t size = ::recv(socket, buffer.data(), buffer.size(), 0);
       if (size > 0) {
         return {buffer.data(), static_cast<std::size_t>(size)};

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <boost/system/result.hpp>
+
+#include <chrono>
+#include <netdb.h>
+
+// Socket operations that block the calling thread until a deadline, for clients without an event
+// loop.
+
+namespace graftd {
+
+// Waits for one of the poll(2) `events` on `socket`. Returns false at the deadline. Also returns
+// true after an error, which the next operation on the socket reports.
+bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_point deadline);
+
+// Connects to the first address in a getaddrinfo(3) list that accepts the connection. Returns a
+// non-blocking socket with TCP_NODELAY, which the caller must close, or the errno value of the last
+// attempt (ETIMEDOUT at the deadline).
+boost::system::result<int> connect_tcp(const addrinfo* addresses,
+                                       std::chrono::steady_clock::time_point deadline);
+
+}  // namespace graftd
