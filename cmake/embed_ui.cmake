@@ -1,100 +1,82 @@
-# The page as the executable holds it: esbuild joins and shortens the scripts and the style, the
-# document loses what only its readers need, zopfli compresses. Writes PACKED/, for tests, and one
-# source file.
+# Builds the web UI for embedding in the binary. esbuild bundles and minifies the scripts and style
+# sheets, this script minifies index.html, and zopfli compresses the results. The output is a C++ source
+# file, and the same assets in BUNDLE_DIR for the browser tests.
 #
-#   cmake -D PAGE=<directory> -D PACKED=<directory> -D OUTPUT=<file.cpp> -D ESBUILD=<program>
-#         -D ZOPFLI=<program> -P embed_ui.cmake
+#   cmake -D SOURCE_DIR=<directory> -D BUNDLE_DIR=<directory> -D OUTPUT=<file.cpp>
+#         -D ESBUILD=<program> -D ZOPFLI=<program> -P embed_ui.cmake
 
 cmake_minimum_required(VERSION 3.25)
 
-# Names of the page's own properties, which become short ones. None of them may be a name of the
-# browser's or one that vizor sends: the unit test hygiene.test.mjs looks.
-string(
-  CONCAT own_names
-         "^((on|cursor|shown|model|chain|filter|refetch|load|server|lost|retry|timer|seen|drawn|"
-         "announced|chunk|only|rest|links|faults|open|head|play|axis)[A-Z]\\w*|"
-         "(y|to|from|top|first|last)(N|Of|Max|Row|Top)|(put|remove)Fold|text(At|Bytes|Used)|"
-         "hasEarlier|isLost|isRoutine|timeAt|atTime|scrollerHeight|wiring|young|folds|"
-         "peek|receipts|faulty|bands|toggleAxis|lane|pauseNote|setPhase|wanted|"
-         "liveFrom|reveal|takeHistory|near|pool|heads|rebase|perSecond|setFilter|cutLinks|dots|"
-         "endAt|sentAt|hurried|painted|newRows|setMode|setView|unfold|lose|notice|"
-         "mayLoadEarlier|journal|replay|flight|earliest|unreadable|askedAt|trunk|arrows|passes|folded|"
-         "copySelected|scrolledTo|chunks|socket|attempt|receive|draw|tree|answers|payloads|below|"
-         "marks|moment|refetching|generation|refetch|resized|branches|effects|describe|"
-         "density|counted|bars|scene|announced|places|tell|jump|want|since|commits|modules|messages|"
-         "hashOf|remember|model|sent|lives|notable|columnPx|playing|nearest|keyframes|negate|legend|"
-         "radius|routine|renew|field|sentence|factor|lead|meta|hide|limit|more|where|report|rest|peers|begin|old|aliveAt)$")
+file(REMOVE_RECURSE "${BUNDLE_DIR}")
+file(MAKE_DIRECTORY "${BUNDLE_DIR}")
 
-file(REMOVE_RECURSE "${PACKED}")
-file(MAKE_DIRECTORY "${PACKED}")
-
-# Joins what the given scripts import, with the options that follow.
-function(join_scripts)
+# Bundles the given entry points with their imports. All arguments are passed to esbuild.
+function(bundle_scripts)
   execute_process(
     COMMAND "${ESBUILD}" ${ARGV} --bundle --format=esm --minify --log-level=warning
-            "--mangle-props=${own_names}" COMMAND_ERROR_IS_FATAL ANY)
+            COMMAND_ERROR_IS_FATAL ANY)
 endfunction()
 
-# That a name is never given another value is checked in the sources; packed, one word for "name" is
-# shorter than two. The second pass joins the declarations.
-function(shorten_script name)
-  file(READ "${PACKED}/${name}" script)
+# Replaces `const` with the shorter `let`, which is safe because the type checker has already rejected
+# assignments to constants. A second esbuild pass then merges adjacent declarations.
+function(minify_script name)
+  file(READ "${BUNDLE_DIR}/${name}" script)
   string(REGEX REPLACE "([;{}() \n])const ([a-zA-Z_$[{])" "\\1let \\2" script "${script}")
-  file(WRITE "${PACKED}/joined.js" "${script}")
+  file(WRITE "${BUNDLE_DIR}/unmerged.js" "${script}")
   execute_process(
-    COMMAND "${ESBUILD}" "${PACKED}/joined.js" --format=esm --minify --log-level=warning
-            "--outfile=${PACKED}/${name}" COMMAND_ERROR_IS_FATAL ANY)
-  file(REMOVE "${PACKED}/joined.js")
+    COMMAND "${ESBUILD}" "${BUNDLE_DIR}/unmerged.js" --format=esm --minify --log-level=warning
+            "--outfile=${BUNDLE_DIR}/${name}" COMMAND_ERROR_IS_FATAL ANY)
+  file(REMOVE "${BUNDLE_DIR}/unmerged.js")
 endfunction()
 
-# What esbuild leaves as it is: the spaces in the values of variables.
-function(shorten_style name)
-  execute_process(COMMAND "${ESBUILD}" "${PAGE}/${name}" --minify --log-level=warning
-                          "--outfile=${PACKED}/${name}" COMMAND_ERROR_IS_FATAL ANY)
-  file(READ "${PACKED}/${name}" style)
+# Minifies a style sheet, including the spaces in the values of custom properties, which esbuild keeps.
+function(minify_style name)
+  execute_process(COMMAND "${ESBUILD}" "${SOURCE_DIR}/${name}" --minify --log-level=warning
+                          "--outfile=${BUNDLE_DIR}/${name}" COMMAND_ERROR_IS_FATAL ANY)
+  file(READ "${BUNDLE_DIR}/${name}" style)
   string(REGEX REPLACE "(--[a-z0-9-]+): " "\\1:" style "${style}")
   string(REPLACE ", #" ",#" style "${style}")
-  file(WRITE "${PACKED}/${name}" "${style}")
+  file(WRITE "${BUNDLE_DIR}/${name}" "${style}")
 endfunction()
 
-# The first screen is index.html, style.css, app.js and shared.js, which has what the expert's views
-# need, too. whole.js has all scripts in one, for a page that is saved as a file. The lessons are only
-# loaded where there are some, and have their own copy of the little that they need.
+# The home view consists of index.html, style.css, app.js and shared.js, which holds the code that it
+# shares with the advanced views. whole.js is a single bundle for exporting the UI as one HTML file.
+# The lessons are loaded only by a server that offers them, and have their own copy of shared code.
 set(lessons views/lessons.js)
-join_scripts("${PAGE}/app.js" "${PAGE}/advanced.js" --splitting --chunk-names=shared
-             "--external:./${lessons}" "--outdir=${PACKED}")
-join_scripts("${PAGE}/app.js" "--external:./${lessons}" "--outfile=${PACKED}/whole.js")
-join_scripts("${PAGE}/${lessons}" "--outfile=${PACKED}/${lessons}")
+bundle_scripts("${SOURCE_DIR}/app.js" "${SOURCE_DIR}/advanced.js" --splitting --chunk-names=shared
+               "--external:./${lessons}" "--outdir=${BUNDLE_DIR}")
+bundle_scripts("${SOURCE_DIR}/app.js" "--external:./${lessons}" "--outfile=${BUNDLE_DIR}/whole.js")
+bundle_scripts("${SOURCE_DIR}/${lessons}" "--outfile=${BUNDLE_DIR}/${lessons}")
 foreach(file app.js shared.js advanced.js whole.js ${lessons})
-  shorten_script(${file})
+  minify_script(${file})
 endforeach()
-shorten_style(style.css)
-shorten_style(advanced.css)
-shorten_style(lessons.css)
-file(READ "${PAGE}/index.html" document)
+minify_style(style.css)
+minify_style(advanced.css)
+minify_style(lessons.css)
+file(READ "${SOURCE_DIR}/index.html" document)
 string(REGEX REPLACE "(<link rel=\"modulepreload\"[^\n]*\n)+"
                      "<link rel=\"modulepreload\" href=\"shared.js\">\n" document "${document}")
 string(REGEX REPLACE "\n[ \t\n]+" "\n" document "${document}")
 string(REPLACE ">\n<" "><" document "${document}")
 string(REGEX REPLACE "=\"([A-Za-z0-9_.-]+)\"" "=\\1" document "${document}")
-file(WRITE "${PACKED}/index.html" "${document}")
+file(WRITE "${BUNDLE_DIR}/index.html" "${document}")
 
-set(list "")
-set(bodies "")
+set(entries "")
+set(arrays "")
 set(number 0)
 foreach(file index.html style.css app.js shared.js advanced.css advanced.js whole.js lessons.css ${lessons})
-  execute_process(COMMAND "${ZOPFLI}" --i15 "${PACKED}/${file}" COMMAND_ERROR_IS_FATAL ANY)
-  file(READ "${PACKED}/${file}.gz" hex HEX)
-  file(SHA256 "${PACKED}/${file}" hash)
+  execute_process(COMMAND "${ZOPFLI}" --i15 "${BUNDLE_DIR}/${file}" COMMAND_ERROR_IS_FATAL ANY)
+  file(READ "${BUNDLE_DIR}/${file}.gz" hex HEX)
+  file(SHA256 "${BUNDLE_DIR}/${file}" hash)
   string(SUBSTRING "${hash}" 0 16 etag)
   string(LENGTH "${hex}" digits)
   math(EXPR size "${digits} / 2")
   string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," bytes "${hex}")
   string(REGEX REPLACE "^.*\\." "" type "${file}")
   string(REPLACE "js" "javascript" type "${type}")
-  string(APPEND bodies "constexpr unsigned char bytes_${number}[] = {${bytes}};\n")
-  string(APPEND list "    PageAsset{\"/${file}\", \"text/${type}; charset=utf-8\", "
-                     "\"\\\"${etag}\\\"\", text(bytes_${number}, ${size})},\n")
+  string(APPEND arrays "constexpr unsigned char bytes_${number}[] = {${bytes}};\n")
+  string(APPEND entries "    PageAsset{\"/${file}\", \"text/${type}; charset=utf-8\", "
+                        "\"\\\"${etag}\\\"\", text(bytes_${number}, ${size})},\n")
   math(EXPR number "${number} + 1")
 endforeach()
 
@@ -103,7 +85,7 @@ file(
   OUTPUT
   "${OUTPUT}"
   CONTENT
-  "// Made by cmake/embed_ui.cmake.
+  "// Generated by cmake/embed_ui.cmake.
 #include \"viz/server/assets.hpp\"
 
 #include <array>
@@ -116,12 +98,12 @@ std::string_view text(const unsigned char* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
-@bodies@
+@arrays@
 }  // namespace
 
 std::span<const PageAsset> page_assets() {
   static const std::array<PageAsset, @number@> assets = {
-@list@  };
+@entries@  };
   return assets;
 }
 

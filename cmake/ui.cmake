@@ -1,18 +1,19 @@
-# The page is compiled in, packed. Its files are whatever is there: a page has many, and one that is
-# forgotten in a list is missed only in a browser.
+# Bundles the web UI and embeds it in the binary (see embed_ui.cmake). The files are globbed, because
+# a file that is missing from an explicit list would be noticed only in a browser.
 find_program(ESBUILD esbuild REQUIRED)
 find_program(ZOPFLI zopfli REQUIRED)
-set(page ${PROJECT_SOURCE_DIR}/viz/ui)
-file(GLOB_RECURSE page_files CONFIGURE_DEPENDS ${page}/*.html ${page}/*.css ${page}/*.js)
-list(FILTER page_files EXCLUDE REGEX "/ui/test/")
-set(page_source ${PROJECT_BINARY_DIR}/page_assets.cpp)
+set(ui_directory ${PROJECT_SOURCE_DIR}/viz/ui)
+file(GLOB_RECURSE ui_files CONFIGURE_DEPENDS ${ui_directory}/*.html ${ui_directory}/*.css
+     ${ui_directory}/*.js)
+list(FILTER ui_files EXCLUDE REGEX "/ui/test/")
+set(ui_assets ${PROJECT_BINARY_DIR}/ui_assets.cpp)
 add_custom_command(
-  OUTPUT ${page_source}
+  OUTPUT ${ui_assets}
   COMMAND
-    ${CMAKE_COMMAND} -D PAGE=${page} -D PACKED=${PROJECT_BINARY_DIR}/page -D OUTPUT=${page_source} -D
-    ESBUILD=${ESBUILD} -D ZOPFLI=${ZOPFLI} -P ${PROJECT_SOURCE_DIR}/cmake/embed_ui.cmake
-  DEPENDS ${page_files} ${PROJECT_SOURCE_DIR}/cmake/embed_ui.cmake
-  COMMENT "Packing the page"
+    ${CMAKE_COMMAND} -D SOURCE_DIR=${ui_directory} -D BUNDLE_DIR=${PROJECT_BINARY_DIR}/ui
+    -D OUTPUT=${ui_assets} -D ESBUILD=${ESBUILD} -D ZOPFLI=${ZOPFLI}
+    -P ${PROJECT_SOURCE_DIR}/cmake/embed_ui.cmake
+  DEPENDS ${ui_files} ${PROJECT_SOURCE_DIR}/cmake/embed_ui.cmake
+  COMMENT "Bundling the web UI"
   VERBATIM)
-target_sources(graftd_viz_server PRIVATE ${page_source})
-
+target_sources(graftd_viz_server PRIVATE ${ui_assets})

@@ -22,8 +22,8 @@ const BROWSERS = [process.env.CHROMIUM ?? "", "/usr/bin/chromium", "/usr/bin/chr
 /** Where the expert's views begin, in the page's address. */
 export const OVERVIEW = "#view=overview";
 
-/** Where pictures go: build/page/ of the repository. */
-export const ARTEFACTS = join(HERE, "../../../build/page");
+/** Where pictures go: build/ui/ of the repository. */
+export const ARTEFACTS = join(HERE, "../../../build/ui");
 
 /** How Chromium is started. */
 export function launchOptions() {
@@ -36,7 +36,7 @@ export function launchOptions() {
 
 /** @param {object} [options] of the context, besides those that all tests have */
 export async function openBrowser(options = {}) {
-  const profile = await mkdtemp(join(tmpdir(), "graftd-page-"));
+  const profile = await mkdtemp(join(tmpdir(), "graftd-ui-"));
   const context = await chromium.launchPersistentContext(profile, {
     ...launchOptions(), viewport: VIEWPORT, timezoneId: "UTC", locale: "en-GB",
     ...options,

@@ -10,7 +10,8 @@ import { until } from "./look.mjs";
 import { feed, framesWhile, sendAll, slowDown } from "./measure.mjs";
 import { openUnwatched } from "./unwatched.mjs";
 import {
-  APART_US, idleLines, inLaterLife, MILLION, PAGE, simulated, temporaryDirectory, UNMEASURED, Vizor,
+  APART_US, idleLines, inLaterLife, MILLION, UI_DIR, simulated, temporaryDirectory, UNMEASURED,
+  Vizor,
 } from "./vizor.mjs";
 
 const RATE = 1e6 / APART_US;
@@ -42,7 +43,7 @@ test("U5: frames of a page that is live at 5,000 events a second, after a millio
     assert.ok(run.length > live);
     const idle = MILLION - (run.length - live);
     const lines = run.map((line, at) => toldAt(line, begin + (idle + at) * APART_US));
-    const vizor = await Vizor.start(["serve", "-assets", PAGE]);
+    const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
     const browser = await openUnwatched();
     try {
       const page = await browser.open(vizor.url + OVERVIEW);

@@ -9,7 +9,7 @@ import { OVERVIEW } from "./browser.mjs";
 import { headlineLeaderOf, until, waitForLeader } from "./look.mjs";
 import { figures, framesWhile, meterOf, slowDown } from "./measure.mjs";
 import { tabOn } from "./scene.mjs";
-import { PAGE, temporaryDirectory, UNMEASURED, Vizor, writeMillion } from "./vizor.mjs";
+import { UI_DIR, temporaryDirectory, UNMEASURED, Vizor, writeMillion } from "./vizor.mjs";
 
 const PAGE_MAX = 5000;
 const skip = UNMEASURED;
@@ -21,7 +21,7 @@ before(async () => {
   directory = await temporaryDirectory();
   const path = join(directory.path, "million.ndjson");
   await writeMillion(path);
-  vizor = await Vizor.start(["replay", path, "-assets", PAGE]);
+  vizor = await Vizor.start(["replay", path, "-assets", UI_DIR]);
 });
 
 after(async () => {

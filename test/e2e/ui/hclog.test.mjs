@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { ARTEFACTS, OVERVIEW } from "./browser.mjs";
 import { rowsOf, until, verdictOf, waitForLeader } from "./look.mjs";
 import { tabOn } from "./scene.mjs";
-import { PAGE, temporaryDirectory, UNBUILT, Vizor } from "./vizor.mjs";
+import { UI_DIR, temporaryDirectory, UNBUILT, Vizor } from "./vizor.mjs";
 
 const START_MS = Date.UTC(2026, 0, 1);
 
@@ -42,7 +42,7 @@ test("a cluster that only logs is shown at every moment", { skip: UNBUILT }, asy
     await writeFile(path, logOf(server));
     words.push("-tail", path);
   }
-  const vizor = await Vizor.start(["serve", "-assets", PAGE, ...words]);
+  const vizor = await Vizor.start(["serve", "-assets", UI_DIR, ...words]);
   const tab = await tabOn(vizor.url + OVERVIEW);
   const { page } = tab;
   try {

@@ -1,5 +1,5 @@
 // The second level, view by view: nothing is cut off and nothing overlaps, from a telephone to a wide
-// screen, with three, five and nine nodes, in light and dark. Pictures go to build/page.
+// screen, with three, five and nine nodes, in light and dark. Pictures go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

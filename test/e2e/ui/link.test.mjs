@@ -1,5 +1,5 @@
 // A link and an exported file show what was seen when they were made, to the pixel. Pictures of what
-// differs go to build/page.
+// differs go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { until } from "./look.mjs";
 import { recorded, tabOn } from "./scene.mjs";
 
 /** Only the packed page is one file when it is exported. */
-const UNPACKED = !process.env.GRAFTD_PAGE && "the page is not packed: build it, and use run.sh";
+const UNPACKED = !process.env.GRAFTD_UI && "the page is not packed: build it, and use run.sh";
 
 /** Of all pixels, what may differ: the edges of a line that begins a part of a pixel elsewhere. */
 const DIFFERENT_MAX = 0.001;

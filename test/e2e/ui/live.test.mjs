@@ -8,7 +8,7 @@ import { account, KEPT_MAX, lateness, LiveEvents, openLive, RATE, timesOf, watch
   from "./live.mjs";
 import { figures, meterOf } from "./measure.mjs";
 import { openUnwatched } from "./unwatched.mjs";
-import { UNMEASURED, PAGE, Vizor } from "./vizor.mjs";
+import { UNMEASURED, UI_DIR, Vizor } from "./vizor.mjs";
 
 const SECONDS = Number(process.env.GRAFTD_LIVE_SECONDS ?? 8);
 /** A page that was just opened is still compiled: it settles before it is measured. */
@@ -30,7 +30,7 @@ async function heldMb(page) {
 
 /** Runs `work` with a vizor and a browser of its own. */
 async function withLive(work) {
-  const vizor = await Vizor.start(["serve", "-assets", PAGE]);
+  const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
   const browser = await openUnwatched();
   try {
     const events = new LiveEvents(vizor);

@@ -1,4 +1,4 @@
-// How the page looks and how fast it is: sizes, themes, long records. Pictures go to build/page.
+// How the page looks and how fast it is: sizes, themes, long records. Pictures go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

@@ -11,7 +11,7 @@ import { recordedText } from "../../../viz/ui/test/recorded.mjs";
 import { ARTEFACTS, OVERVIEW } from "./browser.mjs";
 import { says, until, waitForLeader } from "./look.mjs";
 import { tabOn } from "./scene.mjs";
-import { freePort, PAGE, PROGRAM, temporaryDirectory, UNBUILT, Vizor } from "./vizor.mjs";
+import { freePort, UI_DIR, PROGRAM, temporaryDirectory, UNBUILT, Vizor } from "./vizor.mjs";
 
 const skip = UNBUILT;
 
@@ -36,7 +36,7 @@ async function replayed(run, compared = "") {
     more.push("-compare", join(directory.path, "part.ndjson"));
     await writeFile(more[1], compared);
   }
-  const vizor = await Vizor.start(["replay", path, "-assets", PAGE, ...more]);
+  const vizor = await Vizor.start(["replay", path, "-assets", UI_DIR, ...more]);
   const tab = await tabOn(vizor.url + OVERVIEW);
   try {
     await waitForLeader(tab.page);
@@ -145,7 +145,7 @@ test("no page commands a vizor that was not told to let it", { skip }, async () 
 // A vizor that takes commands, and a cluster of one node.
 async function commanded(run) {
   const directory = await temporaryDirectory();
-  const vizor = await Vizor.start(["serve", "-allow-chaos", "-assets", PAGE]);
+  const vizor = await Vizor.start(["serve", "-allow-chaos", "-assets", UI_DIR]);
   const [http, raft] = [await freePort(), await freePort()];
   const words = ["node", "-id", "n0", "-haddr", `127.0.0.1:${http}`, "-raddr", `127.0.0.1:${raft}`,
     "-vizor", vizor.url.slice(0, -1), "-trace", "full", "-chaos", join(directory.path, "n0")];

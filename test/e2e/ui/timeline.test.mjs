@@ -1,5 +1,5 @@
 // The first screen in every state: what it says, that all of it can be read, and what the reader can
-// do. Pictures go to build/page.
+// do. Pictures go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

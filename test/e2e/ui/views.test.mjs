@@ -1,5 +1,5 @@
 // The views at one cursor, on a recorded run of five real nodes: links, steps, causes, files, and
-// accessibility in every theme and size. Pictures go to build/page.
+// accessibility in every theme and size. Pictures go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

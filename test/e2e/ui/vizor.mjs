@@ -16,7 +16,7 @@ const HERE = dirname(fileURLToPath(import.meta.url));
 export const PROGRAM = process.env.GRAFTD ?? join(HERE, "../../../build/release/graftd");
 
 /** The page as run.sh tests it: packed, else the sources. */
-export const PAGE = process.env.GRAFTD_PAGE ?? join(HERE, "../../../viz/ui");
+export const UI_DIR = process.env.GRAFTD_UI ?? join(HERE, "../../../viz/ui");
 
 /** Why what needs the program is not tested; false when it is there. */
 export const UNBUILT = !existsSync(PROGRAM) &&

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { NOTHING } from "./stories.mjs";
 
 // The sources, or the page as the executable has it: packed by the build.
-const PAGE = process.env.GRAFTD_PAGE ?? join(dirname(fileURLToPath(import.meta.url)), "..");
+const UI_DIR = process.env.GRAFTD_UI ?? join(dirname(fileURLToPath(import.meta.url)), "..");
 const WEBSOCKET_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const BATCH_MAX = 5000;
 
@@ -138,7 +138,7 @@ export class FakeVizor {
     }
     const path = normalize(url.pathname === "/" ? "/index.html" : url.pathname);
     try {
-      send(200, TYPES[extname(path)] ?? "text/plain", await readFile(join(PAGE, path)));
+      send(200, TYPES[extname(path)] ?? "text/plain", await readFile(join(UI_DIR, path)));
     } catch {
       send(404, "text/plain", "there is no such file");
     }

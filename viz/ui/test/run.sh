@@ -1,21 +1,22 @@
-#!/bin/sh
-# All tests of the page: types, modules, browser. Needs node, npm and chromium of Debian.
+#!/usr/bin/env bash
+# Runs the tests of the web UI: type check, unit tests and browser tests. Requires Debian's nodejs, npm
+# and chromium.
 # Usage: run.sh [--install | NAME...]
 #   --install   only install the test tools
-#   NAME        only the browser tests in test/e2e/ui/NAME.test.mjs
+#   NAME        run only the browser tests in test/e2e/ui/NAME.test.mjs
 set -eu
-here=$(CDPATH= cd -- "$(dirname -- "$0")" && pwd)
-root=$(CDPATH= cd -- "$here/../../.." && pwd)
+here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
+root=$(CDPATH='' cd -- "$here/../../.." && pwd)
 cd "$here"
 
 for tool in node npm; do
-  command -v "$tool" >/dev/null || { echo "page: $tool is missing: apt-get install nodejs npm" >&2; exit 1; }
+  command -v "$tool" >/dev/null || { echo "ui: $tool is missing: apt-get install nodejs npm" >&2; exit 1; }
 done
 
-# npm writes this file last: an interrupted installation is done again.
+# npm writes this file last, so an interrupted installation is repeated.
 stamp=node_modules/.package-lock.json
 if [ ! -f "$stamp" ] || [ package-lock.json -nt "$stamp" ]; then
-  echo "page: installing the test tools"
+  echo "ui: installing the test tools"
   PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1 npm ci --no-audit --no-fund --loglevel=error
   touch "$stamp"
 fi
@@ -23,26 +24,26 @@ fi
 [ "${1:-}" != --install ] || exit 0
 
 if [ $# -eq 0 ]; then
-  echo "page: checking types"
+  echo "ui: checking types"
   node node_modules/typescript/bin/tsc -p .
 
-  echo "page: testing the modules"
+  echo "ui: running the unit tests"
   node --test "$here"/unit/*.test.mjs
 fi
 
-# As the executable has it, where it was built; else the sources.
-for packed in "$(dirname -- "${GRAFTD:-$root/build/release/graftd}")/page" "$root"/build/dev/page; do
-  [ -f "$packed/app.js" ] || continue
-  echo "page: testing ${packed#"$root"/}"
-  GRAFTD_PAGE=$packed
-  export GRAFTD_PAGE
+# Test the bundle that the binary embeds if it has been built, and otherwise the sources.
+for bundle in "$(dirname -- "${GRAFTD:-$root/build/release/graftd}")/ui" "$root"/build/dev/ui; do
+  [ -f "$bundle/app.js" ] || continue
+  echo "ui: testing ${bundle#"$root"/}"
+  GRAFTD_UI=$bundle
+  export GRAFTD_UI
   break
 done
 
-echo "page: testing in the browser"
+echo "ui: running the browser tests"
 [ $# -gt 0 ] || node --test "$root"/test/e2e/ui/*.test.mjs
 for name in "$@"; do
   node --test "$root/test/e2e/ui/$name.test.mjs"
 done
 
-echo "page: types, modules and browser: all passed; pictures are in build/page"
+echo "ui: all tests passed; the screenshots are in build/ui"

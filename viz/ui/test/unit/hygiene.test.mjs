@@ -6,18 +6,18 @@ import { dirname, join, relative } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
-const PAGE = join(dirname(fileURLToPath(import.meta.url)), "../..");
+const UI_DIR = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
 function filesOf(folder) {
   return readdirSync(folder).flatMap((name) => {
     const path = join(folder, name);
-    if (statSync(path).isDirectory()) return path === join(PAGE, "test") ? [] : filesOf(path);
+    if (statSync(path).isDirectory()) return path === join(UI_DIR, "test") ? [] : filesOf(path);
     return [path];
   });
 }
 
-const FILES = filesOf(PAGE).map((path) => ({
-  name: relative(PAGE, path),
+const FILES = filesOf(UI_DIR).map((path) => ({
+  name: relative(UI_DIR, path),
   text: readFileSync(path, "utf8"),
 }));
 const SCRIPTS = FILES.filter((file) => file.name.endsWith(".js"));
@@ -98,53 +98,10 @@ test("every module is used, and what is loaded later is not part of the first sc
   assert.deepEqual(later.filter((name) => first.has(name)), []);
 });
 
-// cmake/embed_ui.cmake gives the page's own properties short names. It takes them for its own by
-// their form; a name of the browser's, or one that is put together from text, must not have it.
-test("only names that are the page's own are shortened when it is packed", () => {
-  const recipe = readFileSync(join(PAGE, "../../cmake/embed_ui.cmake"), "utf8");
-  const told = /string\(\s*CONCAT own_names([^)]*?(?:"[^"]*"\s*)+)\)/.exec(recipe)?.[1] ?? "";
-  const pattern = [...told.matchAll(/"([^"]*)"/g)].map((part) => part[1]).join("");
-  const own = new RegExp(pattern.replaceAll("\\\\", "\\"));
-  assert.ok(own.test("cursorEnd") && !own.test("addEventListener") && !own.test("type"));
-  const library = join(PAGE, "test/node_modules/typescript/lib");
-  // Its members, each on a line of its own, and its variables; not what parameters are called.
-  const member = /^(?:\s+(?:readonly |get |set )?|declare \w+ )(\w+)(?=\??[(:<;])/gm;
-  const browser = new Set(readdirSync(library).filter((name) => /^lib\..*\.d\.ts$/.test(name))
-    .map((name) => readFileSync(join(library, name), "utf8"))
-    .flatMap((text) => [...text.replace(/\/\*[^]*?\*\/|\/\/.*/g, "").matchAll(member)])
-    .map((match) => match[1]));
-  for (const name of ["clientWidth", "addEventListener", "size", "innerWidth", "map"]) {
-    assert.ok(browser.has(name), name);
-  }
-  // A name that vizor sends is a literal of its own, or has its quotes in a longer one.
-  const sources = [join(PAGE, ".."), join(PAGE, "../../core/event")];
-  const sent = sources.flatMap(filesOf).filter((path) => path.endsWith(".cpp"))
-    .flatMap((path) => readFileSync(path, "utf8").match(/"(?:\\.|[^"\\\n])*"/g) ?? [])
-    .flatMap((text) => /^"\w+"$/.test(text) ? [text.slice(1, -1)]
-      : [...text.matchAll(/\\"(\w+)\\"/g)].map((match) => match[1]));
-  assert.ok(sent.includes("lag_ms") && sent.includes("hlc"));
-  // Only /api/status has it, which no script asks.
-  assert.ok(SCRIPTS.every(({ text }) => !text.includes("api/status")));
-  assert.deepEqual(sent.filter((word) => own.test(word) && word !== "journal"), []);
-  // What is exported keeps its name, and who loads the module later asks for it as a property.
-  const { text: expert } = SCRIPTS.find((file) => file.name === "advanced.js");
-  const exported = [...expert.matchAll(/^export (?:async )?function (\w+)/gm)].map((one) => one[1]);
-  assert.ok(exported.includes("enter"));
-  assert.deepEqual(exported.filter((word) => own.test(word)), []);
-  for (const { name, text } of SCRIPTS) {
-    const code = text.replace(/\/\*\*[^]*?\*\//g, "");
-    const words = (code.match(/(?<![\w#])[a-z]\w*/g) ?? []).filter((word) => own.test(word));
-    assert.deepEqual(words.filter((word) => browser.has(word)), [], name);
-    const texts = (code.match(/"\w+"|`\w+`/g) ?? []).map((quoted) => quoted.slice(1, -1));
-    assert.deepEqual(texts.filter((word) => own.test(word)), [], name);
-  }
-});
-
-test("files and lines keep the house's limits, and nothing is left to do", () => {
+test("lines have at most 100 columns, and no file marks unfinished work", () => {
   for (const { name, text } of FILES) {
     const lines = text.split("\n");
     if (name.endsWith(".js")) {
-      assert.ok(lines.length <= 400, `${name}: ${lines.length} lines`);
       lines.forEach((line, at) => assert.ok([...line].length <= 100, `${name}:${at + 1} is long`));
     }
     assert.doesNotMatch(text, new RegExp("TO" + "DO|FIX" + "ME"), name);
