@@ -5,7 +5,8 @@
 #   quick      unit tests and lint
 #   e2e        end-to-end tests and the executed documentation
 #   ui         tests of the web UI
-#   clang      sanitizers and fuzzers
+#   clang      sanitizers, fuzzers and clang-tidy
+#   static     shellcheck and flake8
 #   machines   tests in Docker, qemu and fresh Debian systems
 #   programs   Patroni and etcd client libraries
 #   package    scripts/package.sh
@@ -29,7 +30,8 @@ for group in "$@"; do
         golang-github-hashicorp-raft-dev)
       ;;
     ui) required+=(nodejs npm chromium) ;;
-    clang) required+=(clang libclang-rt-14-dev) ;;
+    clang) required+=(clang libclang-rt-14-dev clang-tidy-14) ;;
+    static) required+=(shellcheck flake8) ;;
     machines)
       optional+=(docker.io iptables debootstrap qemu-system-x86 busybox-static cpio util-linux
         debhelper lintian)
@@ -55,14 +57,14 @@ declare -A program_of=([g++]=g++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccac
   [npm]=npm [chromium]=chromium [python3]=python3 [curl]=curl [iproute2]=tc [nftables]=nft
   [clang]=clang++ [clang-format]=clang-format [procps]=ps [docker.io]=dockerd [iptables]=iptables
   [etcd-server]=etcd [wrk]=wrk [debootstrap]=debootstrap [qemu-system-x86]=qemu-system-x86_64
-  [cpio]=cpio [prometheus]=promtool [git]=git)
+  [cpio]=cpio [prometheus]=promtool [git]=git [shellcheck]=shellcheck [flake8]=flake8)
 is_installed() {
   local program=${program_of[$1]:-}
   [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ] ||
     { [ -n "$program" ] && PATH=$PATH:/usr/sbin:/sbin command -v "$program" >/dev/null; }
 }
 
-# Prints those of the packages that are not installed, one per line.
+# Prints the given packages that are not installed, one per line.
 missing() {
   local package
   for package in "$@"; do

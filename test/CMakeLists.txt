@@ -24,7 +24,7 @@ target_compile_definitions(graftd_test_main PRIVATE GRAFTD_SOURCE_DIR="${PROJECT
 # Adds a doctest program. SET is a set of precompiled headers (cmake/precompiled.cmake).
 function(graftd_add_test name)
   cmake_parse_arguments(arg "" "HEADERS" "LIBRARIES" ${ARGN})
-  # A variable of one test may be named like a constant of another.
+  # In a unity build, a local variable of one test may have the name of a constant in another file.
   graftd_unity(arg_UNPARSED_ARGUMENTS ${name} -Wno-shadow -Wshadow=local)
   add_executable(${name} ${arg_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE graftd_settings graftd_test_settings graftd_test_main
@@ -39,7 +39,7 @@ endfunction()
 
 # graftd_test_module(MODULE [SOURCE...] [LIBRARIES LIBRARY...])
 # Builds all sources in test/MODULE as one program: cmd/chaos is tested by test/cmd_chaos_test in the
-# build folder. SOURCE names fixtures that belong to the tests of other modules.
+# build directory. SOURCE names fixtures that belong to the tests of other modules.
 function(graftd_test_module module)
   cmake_parse_arguments(arg "" "" "LIBRARIES" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/*.cpp)
@@ -101,7 +101,7 @@ graftd_test_module(cmd/vizor store/scratch.cpp LIBRARIES graftd_store)
 add_subdirectory(sim)
 add_subdirectory(scenarios)
 
-# Tests that no program has would be silent.
+# Fail if a test file belongs to no program, because its tests would silently never run.
 foreach(top core store net viz cmd)
   file(GLOB_RECURSE tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${top}/*_test.cpp)
   foreach(test IN LISTS tests)
@@ -118,7 +118,18 @@ if(GRAFTD_SANITIZE STREQUAL "fuzz")
   add_subdirectory(fuzz)
 endif()
 
-# Mutation tests: every bug in test/mutants must be caught by a scenario or by the simulator.
+# Makes the programs that end through _exit() or _Exit() write their coverage counters first.
+option(GRAFTD_COVERAGE "The compiler flags include --coverage" OFF)
+if(GRAFTD_COVERAGE)
+  add_library(graftd_coverage_exit OBJECT coverage_exit.cpp)
+  target_link_libraries(graftd_coverage_exit PRIVATE graftd_settings)
+  target_link_options(graftd_coverage_exit INTERFACE -Wl,--wrap=_exit,--wrap=_Exit)
+  foreach(target graftd graftd_sim graftd_timeline_sim)
+    target_link_libraries(${target} PRIVATE graftd_coverage_exit)
+  endforeach()
+endif()
+
+# Mutation tests: every mutant in test/mutants must be caught by a scenario or by the simulator.
 if(GRAFTD_MUTANTS)
   set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_cmd_sim>
                 $<TARGET_FILE:graftd_net_discovery>)
@@ -131,14 +142,14 @@ if(GRAFTD_MUTANTS)
   add_test(
     NAME mutants
     COMMAND
-      ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/planted
+      ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/mutants
       ${CMAKE_CXX_COMPILER} "$<JOIN:$<TARGET_OBJECTS:graftd_scenarios>,:>"
       "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lboost_json:-lsqlite3:-lz")
-  # Whether the simulator catches what a story has caught is measured by hand.
+  # The simulator is not run on mutants that a scenario has already caught.
   set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 1800
                                           ENVIRONMENT MUTANT_SEEDS_BESIDE=0)
 endif()
 # Checks within a second that every mutant still applies to the code.
 add_test(NAME mutants_fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh ${PROJECT_SOURCE_DIR}
-                                  ${CMAKE_CURRENT_BINARY_DIR}/planted_fit)
+                                  ${CMAKE_CURRENT_BINARY_DIR}/mutants_fit)
 set_tests_properties(mutants_fit PROPERTIES LABELS lint)

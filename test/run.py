@@ -3,7 +3,7 @@
 
   scripts/test.sh --quick    unit tests, scenarios and lint
   scripts/test.sh            also simulator seeds, end-to-end tests, the web UI and the documentation
-  scripts/test.sh --full     also sanitizers, fuzzers, mutants, Docker, qemu and real etcd clients
+  scripts/test.sh --full     also static analysis, sanitizers, fuzzers, mutants, Docker, qemu and real etcd clients
   scripts/test.sh e2e ui     only these suites
 
 The last line is "N passed, N failed, N skipped" and counts test cases. The exit code is 1 if a test
@@ -107,6 +107,10 @@ def lint_jobs(build):
     return [Job(name, words, exclusive=False) for name, words in commands.items()] + ctest_jobs("lint")(build)
 
 
+def static_jobs(_build):
+    return [Job("shellcheck", ["scripts/shellcheck.sh"], False), Job("flake8", ["flake8"], False)]
+
+
 def docs_jobs(build):
     return [Job("docs_commands", ["test/docs/run.py", "--graftd", build / "graftd", "commands"], False),
             Job("docs_runner", ["test/docs/run_test.py"], False)]
@@ -134,6 +138,8 @@ SUITES = [
     Suite("e2e", "default", "real processes on loopback", command("e2e", "test/e2e/run.py"), ("e2e",)),
     Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh"), ("ui",)),
     Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),
+    Suite("static", "full", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
+          ("static",), targets=()),
     Suite("e2e-threads", "full", "the end-to-end tests with three HTTP threads per node",
           command("e2e-threads", "test/e2e/run.py", environment={"GRAFTD_E2E_HTTP_THREADS": "3"}), ("e2e",)),
     Suite("sim-full", "full", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
@@ -165,6 +171,8 @@ SUITES = [
           command("tsan", "scripts/sanitize.sh", "thread", timeout_s=7200), ("clang", "e2e"), targets=()),
     Suite("clang", "full", "clang compiles the remaining files without a warning",
           command("clang", "scripts/check-clang.sh", "--rest"), ("clang",)),
+    Suite("clang-tidy", "full", "clang-tidy and the static analyzer on the product's code",
+          command("clang-tidy", "scripts/clang-tidy.sh"), ("clang",), targets=()),
     Suite("dev", "full", "the preset dev builds, so every file includes what it uses",
           command("dev", "build/dev/graftd", "version"), preset="dev", targets=ALL),
     Suite("sim-long", "manual", "41,000 more simulator seeds (hours)", ctest_jobs("sim-long"),

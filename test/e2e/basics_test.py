@@ -194,5 +194,3 @@ class Client(unittest.TestCase):
 def curl(*arguments):
     return subprocess.run(["curl", "-s", "-S", "--max-time", "10", *arguments], check=True,
                           capture_output=True, text=True).stdout
-
-

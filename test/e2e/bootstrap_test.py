@@ -119,7 +119,6 @@ class Strangers(unittest.TestCase):
             self.assertEqual(leader.put("a", "1").status, 200)
             self.assertEqual(leader.status()["term"], before["term"])
 
-
     def test_a_call_in_the_name_of_a_member_does_not_end_it(self):
         with Cluster(3) as cluster:
             cluster.start()
@@ -248,7 +247,8 @@ class Peers(unittest.TestCase):
             founder.start("-peers", http_addresses(cluster.nodes))
             wait_until("ready", lambda: is_ready(founder))
             answer = founder.ask("GET", "/readyz")
-            self.assertIn(b"warning: the cluster is waiting for a quorum: it has 1 of the 3 nodes in -peers", answer.body)
+            self.assertIn(b"warning: the cluster is waiting for a quorum: it has 1 of the 3 nodes in -peers",
+                          answer.body)
             for method, path in (("DELETE", "/v1/kv/a"), ("POST", "/v1/leases?ttl=1m"),
                                  ("GET", "/v1/leases"), ("GET", "/v1/kv?prefix=a")):
                 self.assertEqual(founder.ask(method, path).status, 503, (method, path))

@@ -1,5 +1,6 @@
 """Starts real graftd processes on loopback, and asks them as any client would."""
 
+import contextlib
 import errno
 import http.client
 import json
@@ -20,6 +21,8 @@ REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__f
 DEADLINE_S = 15.0
 # Gives every cluster that many HTTP threads, as a machine with more cores would by default.
 HTTP_THREADS = os.environ.get("GRAFTD_E2E_HTTP_THREADS")
+# Stops a cluster's nodes with SIGTERM instead of SIGKILL, so that they write their coverage counters.
+GRACEFUL_STOP = bool(os.environ.get("GRAFTD_E2E_GRACEFUL_STOP"))
 # For a node whose events are read from Node.log_path("out").
 EVENTS = ("-events", "-")
 
@@ -33,8 +36,8 @@ def clean_environment():
     kept = {}
     for name, value in os.environ.items():
         if not name.startswith("GRAFTD_") and name not in (
-            "ELECTION_TIMEOUT", "HEARTBEAT_TIMEOUT", "COMMIT_TIMEOUT", "SNAPSHOT_INTERVAL",
-            "SNAPSHOT_THRESHOLD", "TRAILING_LOGS"):
+                "ELECTION_TIMEOUT", "HEARTBEAT_TIMEOUT", "COMMIT_TIMEOUT", "SNAPSHOT_INTERVAL",
+                "SNAPSHOT_THRESHOLD", "TRAILING_LOGS"):
             kept[name] = value
     return kept
 
@@ -253,6 +256,9 @@ class Cluster:
         for node in self.nodes:
             if node.alive():
                 node.process.send_signal(signal.SIGCONT)
+                if GRACEFUL_STOP:
+                    with contextlib.suppress(subprocess.TimeoutExpired):
+                        node.terminate()
                 node.kill()
         shutil.rmtree(self.directory, ignore_errors=True)
 

@@ -103,7 +103,6 @@ class OldCopies(unittest.TestCase):
             node.process.send_signal(signal.SIGCONT)
         self.put_back(copy)
 
-
     def test_M25_who_was_overruled_begins_anew_and_keeps_what_it_had(self):
         """No server that a machine meets when it is put back can know what it has confirmed since."""
         with Cluster(3) as cluster:

@@ -25,7 +25,7 @@ class Keys(unittest.TestCase):
             while done < each:
                 now = node.ask("GET", "/v1/kv/count")
                 put = node.ask("PUT", "/v1/kv/count", str(int(now.body) + 1),
-                                   headers={"If-Match": now.headers["ETag"]})
+                               headers={"If-Match": now.headers["ETag"]})
                 self.assertIn(put.status, (200, 412), put.body)
                 done += put.status == 200
 

@@ -102,7 +102,6 @@ class Members(unittest.TestCase):
             cluster.start()
             leader = cluster.wait_leader()
             target = next(node for node in cluster.nodes if node is not leader)
-            before = incarnations(target)
             self.assertEqual(cluster.client("members", "remove", target.id).returncode, 0)
             self.assertEqual(target.process.wait(40), 0)
             subprocess.run(["rm", "-rf", target.directory], check=True)

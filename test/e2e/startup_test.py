@@ -50,6 +50,7 @@ class Refusals(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 
+
 NOBODY = 65534
 
 

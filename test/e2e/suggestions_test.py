@@ -141,7 +141,6 @@ class WrongLines(unittest.TestCase):
                       ["client", "version"]):
             self.assertEqual(run_graftd(*words).stdout, version, words)
 
-
     def test_help_of_every_command_is_asked_in_two_ways(self):
         for command in ("node", "client", "vizor", "chaos", "completion", "man"):
             told = run_graftd("help", command)

@@ -109,7 +109,8 @@ class Users(unittest.TestCase):
             self.assertEqual(request(node.http_port, "GET", "/v1/status").status, 400)
             self.assertEqual(node.ask("DELETE", "/v1/users/admin").status, 409)
             node.terminate()
-            for line in (r'allowed who=admin from=127.0.0.1:\d+ what="created user admin with role admin; enabled authentication',
+            for line in (r'allowed who=admin from=127.0.0.1:\d+ '
+                         r'what="created user admin with role admin; enabled authentication',
                          r'denied who=till from=.* why="till may not write \\"bank\\"',
                          r'denied from=\S+ what="POST /v1/login" why="invalid user name or password',
                          r'denied from=\S+ what="a connection',

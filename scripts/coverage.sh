@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# Builds the preset `coverage`, runs the unit tests, the scenarios and a few simulator seeds, and
+# prints the line coverage of each module.
+# Usage: scripts/coverage.sh [--e2e] [--files]
+#   --e2e     also run the end-to-end tests
+#   --files   also print the coverage of each file
+# If a test fails, the report is still printed and the exit code is 1.
+set -eu
+cd "$(dirname "$0")/.."
+build=build/coverage
+
+e2e=false
+report_options=()
+for argument in "$@"; do
+  case $argument in
+    --e2e) e2e=true ;;
+    --files) report_options+=(--files) ;;
+    *)
+      echo "coverage: unknown option $argument; the options are --e2e and --files" >&2
+      exit 2
+      ;;
+  esac
+done
+
+groups=(quick)
+! $e2e || groups+=(e2e)
+scripts/install-deps.sh "${groups[@]}"
+cmake --preset coverage >/dev/null
+cmake --build --preset coverage
+# Counters accumulate across runs, so those of earlier runs must be removed.
+find "$build" -name '*.gcda' -delete
+
+status=0
+# run NAME COMMAND...: runs COMMAND with its output in a log file, and records a failure.
+run() {
+  local name=$1 log=$build/$1.log
+  shift
+  echo "coverage: running $name"
+  "$@" >"$log" 2>&1 || { echo "coverage: $name FAILED; see $log" && status=1; }
+}
+
+run unit ctest --test-dir "$build" --output-on-failure -j "$(nproc)" -L '^(unit|scenarios)$'
+run sim "$build/graftd_sim" --seeds 1..4 --seconds 60 --stream --jobs 2
+run sim_storage "$build/graftd_sim" --seeds 1..4 --seconds 20 --storage real --jobs 2
+run sim_timeline "$build/graftd_timeline_sim" --seeds 1..2 --jobs 2
+if $e2e; then
+  # The tests normally end their nodes with SIGKILL, which would lose the counters.
+  run e2e env GRAFTD_E2E_GRACEFUL_STOP=1 test/e2e/run.py --graftd "$build/graftd"
+fi
+
+python3 scripts/coverage_report.py "${report_options[@]}" "$build"
+exit "$status"
