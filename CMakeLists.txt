@@ -10,12 +10,12 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-set(GRAFTD_SANITIZE "" CACHE STRING "address, thread or fuzz; empty for none")
+set(GRAFTD_SANITIZE "" CACHE STRING "The sanitizer to build with: address, thread or fuzz; empty for none")
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  # It takes precompiled headers for what they hold only when told that this is meant, and what was
-  # built in one clone for another where paths are relative.
+  # The sloppiness setting lets ccache cache translation units that use precompiled headers. The other
+  # two make paths relative, so that all clones of the repository share one cache.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
       CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})

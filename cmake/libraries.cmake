@@ -1,6 +1,5 @@
-# One file that is copied and runs: what a bare system lacks is linked in wherever there is a static
-# library of it. It also spares an idle node 2 MiB, the pages of other people's libraries that a
-# fault maps along with the one it needs.
+# Prefer static libraries, so that the binary runs on a minimal system. Static linking also saves an
+# idle node 2 MiB, because a page fault in a shared library maps the neighboring pages as well.
 list(PREPEND CMAKE_FIND_LIBRARY_SUFFIXES .a)
 
 find_package(Threads REQUIRED)
@@ -18,6 +17,6 @@ find_package(ZLIB REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(doctest REQUIRED)
 
-# Debian has no static libraries of these two: their headers hold all of them.
+# Debian ships no static libraries of spdlog and fmt, so their header-only variants are used.
 add_library(graftd_logging INTERFACE)
 target_link_libraries(graftd_logging INTERFACE spdlog::spdlog_header_only fmt::fmt-header-only)

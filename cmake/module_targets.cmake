@@ -2,16 +2,16 @@
 # sources in the module's directory and links only the listed dependencies. For example, net/http
 # becomes graftd_net_http, and the files directly in net/ become graftd_net_common.
 
-# Modules that are never compiled as one file (unity.cmake), because the simulator or the mutation
-# tests (test/mutants) replace single object files of them.
+# These modules are excluded from unity builds (unity.cmake), because the simulator or the mutation
+# tests (test/mutants) replace individual object files in them.
 option(GRAFTD_MUTANTS "Build the libraries that the mutation tests need" OFF)
 set(graftd_not_unity store)
 if(GRAFTD_MUTANTS)
   list(APPEND graftd_not_unity core/kv core/raft core/replica store/log store/state net/discovery)
 endif()
 
-# Modules that parse command lines and print results. -O2 takes half as long again to compile them
-# and gains nothing that a user could notice.
+# These modules parse command lines and print results, and are compiled with -O1. -O2 would take 50%
+# longer to compile and give no noticeable speedup.
 set(graftd_cold cmd cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client cmd/migrate cmd/modelcheck
                 cmd/help cmd/lessons cmd/vizor)
 set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
@@ -19,24 +19,28 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   list(APPEND graftd_cold_options -Wno-maybe-uninitialized) # false positives at -O1
 endif()
 
-set(outside_store SQLite::SQLite3 Threads::Threads)
-set(outside_net graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
-set(outside_viz graftd_asio Boost::json ZLIB::ZLIB)
-set(outside_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
-set(outside_graftd_store_etcd OpenSSL::Crypto)
-set(outside_graftd_net_grpc ${NGHTTP2_LIBRARY})
-set(outside_graftd_net_etcd graftd_messages)
-set(outside_graftd_cmd_modelcheck graftd_messages ${NGHTTP2_LIBRARY})
+# The third-party libraries of each top-level directory and of individual modules.
+set(external_store SQLite::SQLite3 Threads::Threads)
+set(external_net graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
+set(external_viz graftd_asio Boost::json ZLIB::ZLIB)
+set(external_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
+set(external_graftd_store_etcd OpenSSL::Crypto)
+set(external_graftd_net_grpc ${NGHTTP2_LIBRARY})
+set(external_graftd_net_etcd graftd_messages)
+set(external_graftd_cmd_modelcheck graftd_messages ${NGHTTP2_LIBRARY})
 
-function(graftd_library name folder)
-  if(folder MATCHES "/")
-    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
+# graftd_library(NAME DIRECTORY [DEPENDENCY...])
+# Defines the library NAME from the sources in DIRECTORY. Subdirectories are included for a module,
+# but not for a top-level directory.
+function(graftd_library name directory)
+  if(directory MATCHES "/")
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${directory}/*.cpp)
   else()
-    file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
+    file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${directory}/*.cpp)
   endif()
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
-  string(REGEX REPLACE "/.*" "" top ${folder})
-  if(NOT folder IN_LIST graftd_not_unity)
+  string(REGEX REPLACE "/.*" "" top ${directory})
+  if(NOT directory IN_LIST graftd_not_unity)
     # This file alone includes spdlog, which takes as long to compile as the rest of its module.
     set(logging ${sources})
     list(FILTER logging INCLUDE REGEX "/cmd/logging/log\\.cpp$")
@@ -47,14 +51,14 @@ function(graftd_library name folder)
   endif()
   if(sources)
     add_library(${name} STATIC ${sources})
-    target_link_libraries(${name} PRIVATE graftd_settings PUBLIC ${ARGN} ${outside_${top}}
-                                                                ${outside_${name}})
-    if(folder IN_LIST graftd_cold)
+    target_link_libraries(${name} PRIVATE graftd_settings PUBLIC ${ARGN} ${external_${top}}
+                                                                ${external_${name}})
+    if(directory IN_LIST graftd_cold)
       target_compile_options(${name} PRIVATE ${graftd_cold_options})
     endif()
-    if(top MATCHES "core|store" OR folder MATCHES "net/discovery|net/auth")
+    if(top MATCHES "core|store" OR directory MATCHES "net/discovery|net/auth")
       set(headers std)
-    elseif(folder STREQUAL "cmd/sim")
+    elseif(directory STREQUAL "cmd/sim")
       set(headers json)
     elseif(top STREQUAL "net" OR ARGN MATCHES "graftd_net_|graftd_cmd_cli")
       set(headers asio)
@@ -85,7 +89,7 @@ foreach(line IN LISTS lines)
   graftd_library(${name} ${module} ${modules} graftd_${top}_common)
 endforeach()
 
-# A whole folder, for the program, its tests and tools.
+# One target for all modules of a top-level directory, such as graftd_net.
 foreach(top core store net viz cmd)
   get_property(modules GLOBAL PROPERTY graftd_modules_${top})
   add_library(graftd_${top} INTERFACE)

@@ -1,5 +1,5 @@
-# The messages of etcd's clients, written by protoc. Their code is not ours: it is not held to our
-# warnings.
+# Generates the protobuf messages of the etcd API with protoc. The generated code is compiled without
+# graftd's warning options.
 find_package(Protobuf REQUIRED)
 find_library(NGHTTP2_LIBRARY nghttp2 REQUIRED)
 

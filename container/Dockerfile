@@ -1,9 +1,9 @@
-# All images of graftd from one build; they share every layer and differ in the entrypoint only.
+# Builds the four graftd images, which share all layers and differ only in their entrypoint.
 #   docker build -f container/Dockerfile --target raft-demo -t raft-demo .
-# (BuildKit: DOCKER_BUILDKIT=1 with engines before 23.) scripts/build.sh builds all of them.
+# BuildKit is required: set DOCKER_BUILDKIT=1 before Docker 23. scripts/build.sh builds all images.
 #
-# BASE may be debian:bookworm-slim or what scripts/base-image.sh makes where no registry is reached.
-# With packages and a program in container/offline nothing is fetched at all; see the README there.
+# BASE is debian:bookworm-slim or, without access to a registry, the image of scripts/base-image.sh.
+# If container/offline contains packages and a binary, nothing is downloaded; see its README.md.
 ARG BASE=debian:bookworm-slim
 
 FROM ${BASE} AS build
@@ -27,7 +27,7 @@ ARG DEBIAN_FRONTEND=noninteractive
 RUN --mount=type=bind,source=container,target=/container \
     sh /container/install-packages.sh
 COPY --from=build /image/ /
-# Of the user that all but chaos run as; a named volume takes it over.
+# All images except chaos run as this user. A named volume inherits the ownership of /data.
 RUN useradd --uid 10001 --home-dir /data --no-create-home --shell /bin/bash graftd && \
     install -d -o graftd -g graftd /data
 WORKDIR /data

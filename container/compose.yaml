@@ -1,10 +1,10 @@
-# Three nodes, vizor and a client. After scripts/build.sh:
-#   docker compose -f container/compose.yaml up -d        http://localhost:8090 shows the cluster
+# Three nodes, vizor and a client. Run scripts/build.sh first.
+#   docker compose -f container/compose.yaml up -d        the web UI is at http://localhost:8090
 #   docker compose -f container/compose.yaml exec client graftd client put user kj
-#   docker compose -f container/compose.yaml --profile logstash up -d    log-pilot and Logstash too
+#   docker compose -f container/compose.yaml --profile logstash up -d    adds log-pilot and Logstash
 #   docker compose -f container/compose.yaml down -v
-# Nothing here is encrypted or asks for a password: everybody in the network mynet is trusted, and the
-# page is published to this machine alone.
+# TLS and authentication are disabled: every container in the network mynet is trusted. The web UI is
+# published on localhost only.
 name: graftd
 
 x-node: &node
@@ -37,8 +37,8 @@ services:
     command: [-id, node2, -raddr, 'node2:12000', -join, 'node0:11000,node1:11000', /data/node2]
     volumes: ['node2:/data']
 
-  # Whoever may read the engine's socket is root on the machine, however it is mounted. Where that
-  # is too much, leave out the socket and -docker and start the nodes with -vizor http://vizor:8090.
+  # Access to the Docker socket is equivalent to root on the host, even if it is mounted read-only. To
+  # avoid that, remove the socket and -docker, and start the nodes with -vizor http://vizor:8090.
   vizor:
     image: vizor
     container_name: vizor
@@ -68,7 +68,7 @@ services:
       LOGGING_OUTPUT: logstash
       LOGSTASH_HOST: logstash
       LOGSTASH_PORT: '5044'
-      # It asks for version 1.23 of the engine's API, which engines since 25 refuse.
+      # log-pilot defaults to version 1.23 of the Docker API, which Docker 25 and later reject.
       DOCKER_API_VERSION: '1.44'
     cap_add: [SYS_ADMIN]
     volumes: ['/var/run/docker.sock:/var/run/docker.sock', '/:/host:ro', '/etc/localtime:/etc/localtime:ro']

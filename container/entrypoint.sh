@@ -1,9 +1,10 @@
 #!/bin/sh
-# The first process of every image. The first argument is the subcommand of the image:
-#   docker run raft-demo -id node0 /data/node0     graftd node -id node0 /data/node0
-#   docker run -it raft-client bash                a shell
-#   docker run raft-demo /raftnode -id node0 ...   as in the seed
-# All but chaos, which needs tc, give up root. `docker exec NODE graftd chaos` has it all the same.
+# The entrypoint of every image. The first argument is the image's subcommand; the user's follow.
+#   docker run raft-demo -id node0 /data/node0     runs graftd node -id node0 /data/node0
+#   docker run -it raft-client bash                runs a shell
+#   docker run raft-demo /raftnode -id node0 ...   the command line of the original demo
+# Every subcommand drops root, except chaos, which needs it for tc. `docker exec NODE graftd chaos`
+# also runs as root.
 set -eu
 subcommand=$1
 shift
@@ -11,35 +12,36 @@ case "$subcommand ${1:-}" in
   'vizor serve') shift ;;
 esac
 
-# Who follows containers finds a node's events on its output: vizor, log-pilot. An empty
-# GRAFTD_EVENTS keeps them off it.
+# vizor and log-pilot read a node's events from the container's stdout. Set GRAFTD_EVENTS to the empty
+# string to turn that output off.
 [ "$subcommand" != node ] || export GRAFTD_EVENTS="${GRAFTD_EVENTS--}"
 
-# Whether a flag, a variable or the file of -config says -certs or -insecure.
-says_whom_it_trusts() {
+# Succeeds if certs or insecure is set by a flag, an environment variable or the -config file.
+has_security_setting() {
   [ -z "${GRAFTD_CERTS:-}${GRAFTD_INSECURE+set}" ] || return 0
-  file=${GRAFTD_CONFIG:-} before=
-  for word; do
-    case $word in
+  file=${GRAFTD_CONFIG:-} previous=
+  for argument; do
+    case $argument in
       -certs* | --certs* | -insecure* | --insecure*) return 0 ;;
-      -config=* | --config=*) file=${word#*=} ;;
+      -config=* | --config=*) file=${argument#*=} ;;
     esac
-    case $before in -config | --config) file=$word ;; esac
-    before=$word
+    case $previous in -config | --config) file=$argument ;; esac
+    previous=$argument
   done
   [ -n "$file" ] || return 1
   [ ! -f "$file" ] || grep -Eq '^[[:space:]-]*(certs|insecure)[[:space:]]*=' "$file"
 }
 
-# Nobody reaches the loopback of a container. Not for shells and scripts: beside a -certs in them,
-# -insecure would let in who has no certificate.
+# Without -certs or -insecure a server listens on loopback only, which is useless in a container, so
+# -insecure becomes the default. That does not apply to shells and scripts: if they pass -certs, an
+# inherited -insecure would admit clients without a certificate.
 case "$subcommand ${1:-}" in
-  'node -'* | 'node ' | 'vizor -'* | 'vizor ' | 'vizor replay' | *' /raftnode') serves=true ;;
-  *' graftd') case ${2:-} in node | vizor) serves=true ;; *) serves=false ;; esac ;;
-  'node /'*) if [ -f "$1" ]; then serves=false; else serves=true; fi ;;
-  *) serves=false ;;
+  'node -'* | 'node ' | 'vizor -'* | 'vizor ' | 'vizor replay' | *' /raftnode') is_server=true ;;
+  *' graftd') case ${2:-} in node | vizor) is_server=true ;; *) is_server=false ;; esac ;;
+  'node /'*) if [ -f "$1" ]; then is_server=false; else is_server=true; fi ;;
+  *) is_server=false ;;
 esac
-if $serves && ! says_whom_it_trusts "$@"; then
+if $is_server && ! has_security_setting "$@"; then
   export GRAFTD_INSECURE=true
   echo "graftd: without -certs this image runs with -insecure: it trusts every" \
     "client on the container's network, and anyone who can reach a published port" >&2
@@ -50,8 +52,8 @@ case "${1:-}" in
   /*) [ ! -f "$1" ] || [ ! -x "$1" ] || exec "$@" ;;
 esac
 
-# What the engine's socket belongs to is what vizor needs to read it.
-groups_of_socket() {
+# Prints the group that owns the Docker or Podman socket, which vizor needs in order to read it.
+socket_group() {
   for socket in /var/run/docker.sock /run/podman/podman.sock; do
     if [ -S "$socket" ]; then
       stat -c %g "$socket"
@@ -61,13 +63,14 @@ groups_of_socket() {
   echo 10001
 }
 
-# To whom a node's data belongs: what a container of root left, and what was mounted, belongs to root.
-hand_over_data() {
+# Gives the graftd user the data directories that root owns: bind mounts, and data that an earlier
+# container wrote as root.
+chown_data_directories() {
   [ "$(stat -c %u /data 2>/dev/null)" != 0 ] || chown 10001:10001 /data || true
-  for word; do
-    if [ -d "$word" ] && [ "$(stat -c %u "$word")" = 0 ] &&
-      { [ -e "$word/identity" ] || [ -z "$(ls -A "$word")" ]; }; then
-      chown -R 10001:10001 "$word" || true # graftd says what it may not do
+  for argument; do
+    if [ -d "$argument" ] && [ "$(stat -c %u "$argument")" = 0 ] &&
+      { [ -e "$argument/identity" ] || [ -z "$(ls -A "$argument")" ]; }; then
+      chown -R 10001:10001 "$argument" || true # graftd reports any permission error.
     fi
   done
 }
@@ -75,12 +78,12 @@ hand_over_data() {
 if [ "$(id -u)" = 0 ]; then
   case $subcommand in
     node)
-      hand_over_data "$@"
+      chown_data_directories "$@"
       exec setpriv --reuid=10001 --regid=10001 --clear-groups graftd node "$@"
       ;;
     client) exec setpriv --reuid=10001 --regid=10001 --clear-groups graftd client "$@" ;;
     vizor)
-      exec setpriv --reuid=10001 --regid=10001 --groups="$(groups_of_socket)" graftd vizor "$@"
+      exec setpriv --reuid=10001 --regid=10001 --groups="$(socket_group)" graftd vizor "$@"
       ;;
   esac
 fi

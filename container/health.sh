@@ -1,18 +1,20 @@
 #!/bin/sh
-# Whether the container does what it is there for: a node takes requests, vizor serves its page.
-# Anything else, a shell or a client, is well as long as it runs.
-words=$(tr '\0' '\n' </proc/1/cmdline)
+# The health check of all images. A node is healthy if it is ready for requests, and vizor if it
+# responds. Any other process, such as a shell or a client, is healthy as long as it runs.
+arguments=$(tr '\0' '\n' </proc/1/cmdline)
 
-given() {
-  printf '%s\n' "$words" |
+# flag_value FLAG: prints the value of FLAG on the command line of process 1.
+flag_value() {
+  printf '%s\n' "$arguments" |
     sed -n -e "/^--\{0,1\}$1\$/{n;p;q;}" -e "/^--\{0,1\}$1=/{s/^[^=]*=//p;q;}"
 }
 
-# setting FLAG VARIABLE: what the flag gives, else the variable, else the file of -config.
+# setting FLAG ENVIRONMENT_VALUE: prints the flag's value, or else ENVIRONMENT_VALUE, or else the
+# value in the -config file.
 setting() {
-  value=$(given "$1")
+  value=$(flag_value "$1")
   value=${value:-$2}
-  file=$(given config)
+  file=$(flag_value config)
   file=${file:-${GRAFTD_CONFIG:-}}
   if [ -z "$value" ] && [ -r "$file" ]; then
     value=$(sed -n "s/^[ -]*$1 *= *\"\{0,1\}\([^ \"]*\).*/\1/p" "$file")
@@ -20,8 +22,8 @@ setting() {
   printf '%s' "$value"
 }
 
-# ask FLAG VARIABLE PORT PATH: at the address of that setting, else at the port.
-ask() {
+# probe FLAG ENVIRONMENT_VALUE DEFAULT_PORT PATH: requests PATH from the address in that setting.
+probe() {
   address=$(setting "$1" "$2")
   case $address in
     *\]:* | [!\[]*:*) host=${address%:*} port=${address##*:} ;;
@@ -32,13 +34,14 @@ ask() {
     '[::]') host='[::1]' ;;
   esac
   if [ -n "$(setting certs "${GRAFTD_CERTS:-}")" ]; then
-    # It asks itself and tells no secret; a certificate of one's own authority need not name loopback.
+    # The certificate is not verified, because the request is local and contains no secret, and a
+    # certificate from the operator's own CA need not include the loopback address.
     exec curl -gfsS -m 2 -o /dev/null --insecure "https://$host:$port$4"
   fi
   exec curl -gfsS -m 2 -o /dev/null "http://$host:$port$4"
 }
 
-case "$(printf '%s' "$words" | tr '\n' ' ')" in
-  *raftnode* | *'graftd node'*) ask haddr "${GRAFTD_HADDR:-}" 11000 /readyz ;;
-  *'graftd vizor'*) ask addr "${GRAFTD_ADDR:-}" 8090 /livez ;;
+case "$(printf '%s' "$arguments" | tr '\n' ' ')" in
+  *raftnode* | *'graftd node'*) probe haddr "${GRAFTD_HADDR:-}" 11000 /readyz ;;
+  *'graftd vizor'*) probe addr "${GRAFTD_ADDR:-}" 8090 /livez ;;
 esac

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Inside of the image: what people use in the containers, and chaos. graftd itself needs the C library
-# alone. From container/offline/packages if they are there, else from Debian.
+# Runs inside the image and installs the tools for interactive use and for graftd chaos; graftd itself
+# needs only the C library. Uses container/offline/packages if it has packages, and otherwise apt.
 set -eu
 packages='bash curl iproute2 iputils-ping nftables'
-# --list is for scripts/base-image.sh, which fetches them outside.
+# scripts/base-image.sh uses --list to download the packages in advance.
 if [ "${1:-}" = --list ]; then
-  echo $packages
+  echo "$packages"
   exit 0
 fi
 here=$(dirname "$0")
@@ -13,7 +13,7 @@ if ls "$here"/offline/packages/*.deb >/dev/null 2>&1; then
   dpkg -i "$here"/offline/packages/*.deb
 else
   apt-get update -q
-  # shellcheck disable=SC2086
+  # shellcheck disable=SC2086 # The list must be split into words.
   apt-get install -q -y --no-install-recommends $packages
 fi
 rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old /var/log/* \

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# graftd beside etcd on this machine: installs what is missing, builds release, and prints one table
-# with ratios. Takes about half an hour; be quiet meanwhile.
+# Compares graftd with etcd on this machine: installs missing packages, builds the release preset and
+# prints a table of results. Takes about half an hour, during which the machine should be idle.
 # Usage: scripts/bench.sh [--rounds N] [--seconds N] [--only PART[,PART]] [--write] [--beside PATH]
-#   --help says what the parts are
+#   --help describes the options and the parts.
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"

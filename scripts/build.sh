@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Builds all images: raft-demo, raft-client, vizor, chaos, and logstash-http where its base can be
-# had; pulls log-pilot if it can.
+# Builds the images raft-demo, raft-client, vizor and chaos. If the registries are reachable, also
+# builds logstash-http and pulls log-pilot.
 # Usage: scripts/build.sh [--base IMAGE] [--binary PATH] [--only-ours]
-#   --base IMAGE    instead of debian:bookworm-slim; scripts/base-image.sh makes one
-#   --binary PATH   this graftd, built on Debian 12, instead of compiling it in the image
-#   --only-ours     neither logstash-http nor log-pilot
+#   --base IMAGE    the base image (default: debian:bookworm-slim); see scripts/base-image.sh
+#   --binary PATH   use this graftd, built on Debian 12, instead of compiling it in the image
+#   --only-ours     skip logstash-http and log-pilot
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
@@ -12,12 +12,12 @@ cd "$repository"
 
 base=debian:bookworm-slim
 binary=
-others=true
+with_third_party=true
 while [ $# -gt 0 ]; do
   case "$1" in
     --base) base=${2:?'build: --base needs an image'} && shift ;;
     --binary) binary=${2:?'build: --binary needs a path'} && shift ;;
-    --only-ours) others=false ;;
+    --only-ours) with_third_party=false ;;
     *)
       echo "build: unknown option $1; the options are --base, --binary and --only-ours" >&2
       exit 2
@@ -34,13 +34,13 @@ if [ -n "$binary" ]; then
 else
   rm -f container/offline/graftd
 fi
-if ! image_exists "$base" && ! docker_ pull -q "$base"; then
+if ! image_exists "$base" && ! run_docker pull -q "$base"; then
   echo "build: base image $base is not available; build one locally:" >&2
   echo '  scripts/base-image.sh && scripts/build.sh --base graftd-base' >&2
   exit 1
 fi
 
-# With sudo the variable would be lost.
+# sudo does not pass on environment variables.
 if [ "${docker_command[0]}" = sudo ]; then
   build() { sudo env DOCKER_BUILDKIT=1 docker build -q "$@"; }
 else
@@ -50,14 +50,14 @@ for image in raft-demo raft-client vizor chaos; do
   build -f container/Dockerfile --build-arg "BASE=$base" --target "$image" -t "$image" . >/dev/null
   echo "build: $image"
 done
-$others || exit 0
+$with_third_party || exit 0
 if build -t logstash-http container/logstash >/dev/null 2>&1; then
   echo 'build: logstash-http'
 else
   echo 'build: logstash-http not built: its base image is not available; vizor needs neither it' \
     'nor log-pilot (scripts/run.sh reads logs from Docker directly)' >&2
 fi
-if image_exists "$log_pilot_image" || docker_ pull -q "$log_pilot_image" >/dev/null 2>&1; then
+if image_exists "$log_pilot_image" || run_docker pull -q "$log_pilot_image" >/dev/null 2>&1; then
   echo 'build: log-pilot'
 else
   echo "build: log-pilot ($log_pilot_image) cannot be pulled; only scripts/run.sh --logstash" \

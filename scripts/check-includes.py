@@ -1,160 +1,176 @@
 #!/usr/bin/env python3
-"""Holds every include against cmake/module_deps.txt. Usage: check-includes.py [TREE]
+"""Checks every #include against the dependencies in cmake/module_deps.txt.
 
-The files directly in a top folder are its words: they include no room of it, and whoever may
-include one of its rooms may include them. Those of core/ are everybody's. Tests may not reach up
-either. Every finding is one line. Exit code 1 if there is one.
+Usage: check-includes.py [DIRECTORY]
+
+A layer is one of the top-level directories in LOWER_LAYERS, and a module is a subdirectory of a layer. The files
+directly in a layer are its common files. They may include no module. A module may include the common files of its own
+layer, of core/, and of every layer in which it has a dependency. A test may not include a layer above the one it tests.
+
+Prints one line per finding. Exits with 1 if there is a finding.
 """
 
 import os
 import re
 import sys
 
+# The layers that each layer may depend on.
+LOWER_LAYERS = {"core": (), "net": ("core",), "store": ("core",), "viz": ("core", "net"),
+                "cmd": ("core", "net", "store", "viz")}
+DEPENDENCY_FILE = "cmake/module_deps.txt"
+
 findings = []
-BELOW = {"core": (), "net": ("core",), "store": ("core",), "viz": ("core", "net"),
-         "cmd": ("core", "net", "store", "viz")}
-TABLE = "cmake/module_deps.txt"
-USED = set()
+used_dependencies = set()  # (module, included module) for the includes seen so far
 
 
-def read_rooms():
-    """Each room with those that it may include."""
-    rooms = {}
-    with open(TABLE, encoding="utf-8") as lines:
-        for number, line in enumerate(lines, 1):
-            if line.strip() and not line.startswith("#"):
-                if not re.fullmatch(r"[a-z]+/[a-z]+:( [a-z]+/[a-z]+)*\n", line):
-                    report(TABLE, number, "a line is a room, a colon and the rooms that it uses, each with a "
-                                          "blank before it, as in \"net/grpc: net/http\"; names are letters")
-                    continue
-                room, uses = line.split(":")
-                rooms[room] = [used for used in uses.split() if used in rooms]
-                for used in uses.split():
-                    if used not in rooms[room]:
-                        report(TABLE, number, f"{room} uses {used}, which does not stand above it: "
-                                      "a room uses what is named before it, so that there is no circle")
-                    elif used.split("/")[0] not in (room.split("/")[0], *BELOW[room.split("/")[0]]):
-                        report(TABLE, number, f"{room} uses {used}, but {used.split('/')[0]}/ is not "
-                                      f"below {room.split('/')[0]}/")
-    return rooms
+def report(path, line_number, message):
+    findings.append(f"{path}:{line_number}: {message}")
 
 
-def report(path, number, text):
-    findings.append(f"{path}:{number}: {text}")
-
-
-def room_of(path):
+def module_of(path):
+    """Returns "core/kv" for core/kv/a.hpp, and "core" for the common file core/a.hpp."""
     parts = path.split("/")
     return "/".join(parts[:2]) if len(parts) > 2 else parts[0]
 
 
-def and_list(names):
+def layer_of(module):
+    return module.split("/")[0]
+
+
+def layer_may_include(layer, other):
+    return other == layer or other in LOWER_LAYERS[layer]
+
+
+def join_with_and(names):
     return ", ".join(names[:-1]) + " and " + names[-1] if len(names) > 1 else "".join(names)
 
 
-def wrong(rooms, own, other):
-    """Why a file of `own` may not include one of `other`; None when it may."""
-    top, other_top = own.split("/")[0], other.split("/")[0]
-    if own == other:
-        return None
-    if other_top not in (top, *BELOW[top]):
-        below = and_list([f"{folder}/" for folder in BELOW[top]]) or "the standard library only"
-        return f"{top}/ may not include {other_top}/: below {top}/ is {below}"
-    if own == top:
-        return None if other == other_top != top else (
-            f"the files directly in {top}/ are the words that its rooms share, so they include none of "
-            f"them: move this one into a room, or what it needs from {other} up into {other_top}/")
-    allowed = rooms[own]
-    USED.add((own, other))
-    if other in allowed or other in (top, "core") or any(used.startswith(other + "/") for used in allowed):
-        return None
-    return (f"{own} may not include {other}, only {and_list(allowed) or 'the words of its folder'}: move what "
-            f"it needs to where both may have it, or let {TABLE} say that {own} uses {other}")
+def read_dependencies():
+    """Returns a dict from each module to the list of modules that it may include."""
+    dependencies = {}
+    with open(DEPENDENCY_FILE, encoding="utf-8") as lines:
+        for number, line in enumerate(lines, 1):
+            if not line.strip() or line.startswith("#"):
+                continue
+            if not re.fullmatch(r"[a-z]+/[a-z]+:( [a-z]+/[a-z]+)*\n", line):
+                report(DEPENDENCY_FILE, number,
+                       'malformed line; expected a module, a colon and its dependencies, as in "net/grpc: net/http". '
+                       "Names consist of lowercase letters")
+                continue
+            module, listed = line.split(":")
+            dependencies[module] = [other for other in listed.split() if other in dependencies]
+            for other in listed.split():
+                if other not in dependencies[module]:
+                    report(DEPENDENCY_FILE, number,
+                           f"{module} depends on {other}, which is not listed before it; this order rules out cycles")
+                elif not layer_may_include(layer_of(module), layer_of(other)):
+                    report(DEPENDENCY_FILE, number,
+                           f"{module} depends on {other}, but {layer_of(other)}/ is not below {layer_of(module)}/")
+    return dependencies
 
 
-def check_include(rooms, own, path, number, included):
-    if not is_ours(included):
-        return
-    name = included[1:]
-    if "/" not in name or {".", ".."} & set(name.split("/")):
-        report(path, number, f'write where "{name}" is from the top, as in "{os.path.dirname(path)}/'
-                             f'{os.path.basename(name)}": so everybody sees which room it belongs to')
-    elif why := wrong(rooms, own, room_of(name)):
-        report(path, number, why)
-
-
-def check_file(rooms, path):
-    own = room_of(path)
-    if "/" in own and own not in rooms:
-        report(path, 1, f"{own} is no room: {TABLE} has to say what it may include")
-        return
-    for number, included in includes_of(path):
-        check_include(rooms, own, path, number, included)
-
-
-def is_ours(included):
-    """Whether it is of this tree, and not of a library."""
-    return included[0] == '"' or included[1:].split("/")[0] in (*BELOW, "test", ".", "..")
-
-
-def includes_of(path):
-    """As the compiler sees them, with the sign before each: '"' or '<'."""
+def read_includes(path):
+    """Yields (line number, name) for each include in a file. The name starts with its delimiter, '"' or '<'."""
     with open(path, encoding="utf-8") as source:
         text = source.read()
-    text = re.sub(r"\\\n", " \0", text)  # a line that goes on; its end still counts
-    text = re.sub(r'//[^\n]*|"(?:\\.|[^"\\\n])*"|(/\*.*?\*/)',  # in the first two, /* begins nothing
-                  lambda it: " " + "\0" * it[0].count("\n") if it[1] else it[0], text, flags=re.DOTALL)
+    # Line continuations and block comments are removed. Each removed newline becomes a NUL, to keep the line numbers.
+    text = re.sub(r"\\\n", " \0", text)
+    # Line comments and string literals are matched too, because a /* in them does not start a comment.
+    text = re.sub(r'//[^\n]*|"(?:\\.|[^"\\\n])*"|(/\*.*?\*/)',
+                  lambda match: " " + "\0" * match[0].count("\n") if match[1] else match[0], text, flags=re.DOTALL)
     number = 1
     for line in text.split("\n"):
-        found = re.match(r"[\s\0]*(?:#|%:|\?\?=)[\s\0]*include[\s\0]*(.*)", line)
-        name = found and re.match(r'(["<][^">]+)[">]', found[1])
-        if found and not name:
-            report(path, number, "an include names its file, and no macro does: nobody could tell its room")
-        elif found:
-            yield number, name[1]
+        if directive := re.match(r"[\s\0]*(?:#|%:|\?\?=)[\s\0]*include[\s\0]*(.*)", line):
+            if name := re.match(r'(["<][^">]+)[">]', directive[1]):
+                yield number, name[1]
+            else:
+                report(path, number, "an include must name its file directly; a macro hides the dependency")
         number += 1 + line.count("\0")
 
 
-def check_test(path):
-    """A test may borrow from others, but not from what stands above the code that it tests."""
-    top = path.split("/")[1]
-    for number, included in includes_of(path):
+def is_project_include(included):
+    """Returns whether a name from read_includes() refers to this repository rather than to a library."""
+    return included[0] == '"' or included[1:].split("/")[0] in (*LOWER_LAYERS, "test", ".", "..")
+
+
+def dependency_error(dependencies, module, other):
+    """Returns why a file of `module` may not include a file of `other`, or None if it may."""
+    layer, other_layer = layer_of(module), layer_of(other)
+    if module == other:
+        return None
+    if not layer_may_include(layer, other_layer):
+        lower = join_with_and([f"{name}/" for name in LOWER_LAYERS[layer]]) or "the standard library"
+        return f"{layer}/ may not include {other_layer}/: it may depend only on {lower}"
+    if module == layer:
+        if other == other_layer:
+            return None
+        return (f"the files directly in {layer}/ are shared by its modules and may not include a module; "
+                f"move this file into a module, or move the code that it needs from {other} to {other_layer}/")
+    allowed = dependencies[module]
+    used_dependencies.add((module, other))
+    if other in (*allowed, layer, "core") or other in map(layer_of, allowed):
+        return None
+    return (f"{module} may not include {other}, only {join_with_and(allowed) or 'common files'}; "
+            f"move the code to a module that both may include, or add the dependency to {DEPENDENCY_FILE}")
+
+
+def check_product_file(dependencies, path):
+    module = module_of(path)
+    if "/" in module and module not in dependencies:
+        report(path, 1, f"the module {module} is not listed in {DEPENDENCY_FILE}")
+        return
+    for number, included in read_includes(path):
+        if not is_project_include(included):
+            continue
+        name = included[1:]
+        if "/" not in name or {".", ".."} & set(name.split("/")):
+            report(path, number, f'write "{name}" as a plain path from the repository root, such as '
+                                 f'"{os.path.dirname(path)}/{os.path.basename(name)}"')
+        elif error := dependency_error(dependencies, module, module_of(name)):
+            report(path, number, error)
+
+
+def check_test_file(path):
+    """A test may include any module or test fixture of its own layer and of lower layers."""
+    layer = path.split("/")[1]
+    for number, included in read_includes(path):
         parts = os.path.normpath(included[1:]).split("/")
         if ".." in parts and included[0] == '"':
-            report(path, number, "write it from the top, as in \"test/net/http/fixture.hpp\"")
+            report(path, number, 'write the path from the repository root, such as "test/net/http/fixture.hpp"')
             continue
-        other = parts[1] if parts[0] == "test" and len(parts) > 2 else parts[0]
         if parts[:2] == ["cmd", "sim"]:
             continue  # Any test may use the simulator's models as a reference.
-        if other in BELOW and other not in (top, *BELOW[top]):
-            report(path, number, f"a test of {top}/ may not include {other}/, which stands above it: move it "
-                                 f"to test/{other}/")
+        other = parts[1] if parts[0] == "test" and len(parts) > 2 else parts[0]
+        if other in LOWER_LAYERS and not layer_may_include(layer, other):
+            report(path, number, f"a test of {layer}/ may not include {other}/, which is not a lower layer; "
+                                 f"move the test to test/{other}/")
 
 
-def check_table(rooms):
-    """What nobody needs any more is not allowed any more."""
-    for room, uses in rooms.items():
-        for used in uses:
-            if (room, used) not in USED:
-                report(TABLE, 1, f"{room} may include {used}, and does not: take it out")
+def check_unused_dependencies(dependencies):
+    for module, allowed in dependencies.items():
+        for other in allowed:
+            if (module, other) not in used_dependencies:
+                report(DEPENDENCY_FILE, 1, f"{module} does not include {other}; remove the dependency")
+
+
+def files_under(root):
+    return [os.path.join(directory, name) for directory, _, names in os.walk(root)
+            if "node_modules" not in directory for name in sorted(names)]
 
 
 def main():
     os.chdir(sys.argv[1] if len(sys.argv) > 1 else os.path.join(os.path.dirname(__file__), ".."))
-    rooms = read_rooms()
-    files = [os.path.join(folder, name) for top in BELOW for folder, _, names in os.walk(top)
-             if "node_modules" not in folder for name in sorted(names)]
-    for path in files:
-        if path.endswith((".cpp", ".hpp")):
-            check_file(rooms, path)
-        elif re.search(r"\.(h|hh|hxx|h\+\+|inc|inl|ipp|tpp|c|cc|cxx|c\+\+)$", path):
-            report(path, 1, "sources end with .cpp and headers with .hpp: nothing else is checked")
-    check_table(rooms)
-    for top in BELOW:
-        for folder, _, names in os.walk(os.path.join("test", top)):
-            for name in sorted(names):
-                if name.endswith((".cpp", ".hpp")):
-                    check_test(os.path.join(folder, name))
+    dependencies = read_dependencies()
+    for layer in LOWER_LAYERS:
+        for path in files_under(layer):
+            if path.endswith((".cpp", ".hpp")):
+                check_product_file(dependencies, path)
+            elif re.search(r"\.(h|hh|hxx|h\+\+|inc|inl|ipp|tpp|c|cc|cxx|c\+\+)$", path):
+                report(path, 1, "use the extension .cpp or .hpp; other files are not checked")
+        for path in files_under(os.path.join("test", layer)):
+            if path.endswith((".cpp", ".hpp")):
+                check_test_file(path)
+    check_unused_dependencies(dependencies)
     for finding in findings:
         print(finding)
     return 1 if findings else 0

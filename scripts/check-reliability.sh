@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Checks that every row of the catalogue in docs/internals/reliability.md has a test whose name carries
-# the row's id, or a line that says why it cannot apply; that each planted bug has its row in the
-# table of rates; and that the documents know how many tests of a kind there are.
+# Checks docs/internals/reliability.md against the tests:
+#   * Every failure case has a test whose name contains its ID, or states why it cannot apply.
+#   * Every mutant has a row in the table of detection rates.
+#   * The numbers of scenarios, mutants and seeds in the documents are current.
 # Usage: scripts/check-reliability.sh [--rewrite] [DIRECTORY]
-#   --rewrite   puts the files with tests, and the numbers, that there are now into the documents
-# A name carries an id when it begins with it: C1_figure_8.scenario, "== C1_C2_x" of a planted bug,
-# TEST_CASE("C1, C2: x"), def test_C1_C2_x; or ends with it, as a rule of the simulator: "x (C1)".
-# Every finding is one line. Exit code 1 if there is one.
+#   --rewrite   update the lists of tests and the numbers in the documents
+# IDs are recognized at the start of a name (C1_figure_8.scenario, the mutant "== C1_C2_x",
+# TEST_CASE("C1, C2: x"), def test_C1_C2_x) and at the end of a simulator invariant ("x (C1)").
+# Prints one line per finding. Exits with 1 if there is a finding.
 set -u
 rewrite=0
 if [ "${1:-}" = --rewrite ]; then
@@ -23,84 +24,85 @@ my $doc = "docs/internals/reliability.md";
 my $id = qr/[VCSMRKHLDG]\d+/;
 my (%tests, @findings);
 
-sub text_of {
+sub read_file {
   open(my $in, "<", $_[0]) or die "$_[0]: $!\n";
   local $/;
   return scalar <$in>;
 }
 
-sub note {
+# Records that a file tests each failure case whose ID occurs in the given string.
+sub record_test {
   my ($ids, $file) = @_;
   $tests{$_}{$file} = 1 for $ids =~ /$id/g;
 }
 
 for my $path (glob("$root/test/scenarios/*/*.scenario")) {
   my ($file) = $path =~ m{([^/]+)$};
-  note($1, $file) if $file =~ /^((?:${id}_)+)/;
+  record_test($1, $file) if $file =~ /^((?:${id}_)+)/;
 }
 for my $path (glob("$root/test/mutants/*.mutants")) {
-  my $text = text_of($path);
-  note($2, "$1.mutant") while $text =~ /^== (((?:${id}_)+)\w+)$/mg;
+  my $text = read_file($path);
+  record_test($2, "$1.mutant") while $text =~ /^== (((?:${id}_)+)\w+)$/mg;
 }
 for my $path (glob("$root/test/*/*_test.cpp $root/test/*/*/*_test.cpp")) {
   my ($file) = $path =~ m{/test/([^/]+/.+)$};
-  my $text = text_of($path);
-  note($1, $file) while $text =~ /TEST_CASE(?:\(|_FIXTURE\(\s*\w+,)\s*"((?:$id(?:, )?)+):/g;
+  my $text = read_file($path);
+  record_test($1, $file) while $text =~ /TEST_CASE(?:\(|_FIXTURE\(\s*\w+,)\s*"((?:$id(?:, )?)+):/g;
 }
 for my $path (glob("$root/test/e2e/*_test.py")) {
   my ($file) = $path =~ m{([^/]+)$};
-  my $text = text_of($path);
-  note($1, $file) while $text =~ /\bdef test_((?:${id}_)+)/g;
+  my $text = read_file($path);
+  record_test($1, $file) while $text =~ /\bdef test_((?:${id}_)+)/g;
 }
 for my $path (glob("$root/{cmd,test}/sim/*.cpp $root/{cmd,test}/sim/*/*.cpp")) {
   my ($file) = $path =~ m{/(?:cmd|test)/sim/(.+)$};
-  my $text = text_of($path);
-  note($1, "sim/$file") while $text =~ /"[^"\n]*\(((?:$id(?:, )?)+)\)"/g;
+  my $text = read_file($path);
+  record_test($1, "sim/$file") while $text =~ /"[^"\n]*\(((?:$id(?:, )?)+)\)"/g;
 }
 
-# How many there are, and the words in which a document says so: N is the number.
-my $bugs = join("", map { text_of($_) } glob("$root/test/mutants/*.mutants"));
-my $seeds = text_of("$root/test/sim/CMakeLists.txt");
-my @stories = glob("$root/test/scenarios/*/*.scenario");
-my @planted = $bugs =~ /^== (\w+)$/mg;
-my @seen_by_vizor = $bugs =~ /^vizor /mg;
+# The counts, each with the phrase in which a document states it. N stands for the number.
+my $mutant_text = join("", map { read_file($_) } glob("$root/test/mutants/*.mutants"));
+my $sim_cmake = read_file("$root/test/sim/CMakeLists.txt");
+my @scenarios = glob("$root/test/scenarios/*/*.scenario");
+my @mutants = $mutant_text =~ /^== (\w+)$/mg;
+my @vizor_mutants = $mutant_text =~ /^vizor /mg;
 
-# Slow builds play fewer.
-sub played {
-  return (sort { $b <=> $a } $seeds =~ /set\($_[0] (\d+)\)/g)[0] // 0;
+# Returns the largest value that test/sim/CMakeLists.txt assigns to the named variable.
+sub seed_count {
+  return (sort { $b <=> $a } $sim_cmake =~ /set\($_[0] (\d+)\)/g)[0] // 0;
 }
 
 my $checks = "docs/reference/invariants.md";
 my @numbers = (
-  [$doc, "N scenarios in `test/scenarios`", scalar(@stories)],
-  [$doc, "N mutants in `test/mutants`", scalar(@planted)],
-  [$doc, "must detect N of the mutants", scalar(@seen_by_vizor)],
-  [$doc, "N seeds on the disk model", played("seeds")],
-  [$doc, "N seeds on real storage", played("seeds_storage")],
-  [$checks, "Of the bugs in `test/mutants`, N break a property", scalar(@seen_by_vizor)],
-  [$checks, "The suite `sim-full` plays N of them", played("seeds_stream")]);
+  [$doc, "N scenarios in `test/scenarios`", scalar(@scenarios)],
+  [$doc, "N mutants in `test/mutants`", scalar(@mutants)],
+  [$doc, "must detect N of the mutants", scalar(@vizor_mutants)],
+  [$doc, "N seeds on the disk model", seed_count("seeds")],
+  [$doc, "N seeds on real storage", seed_count("seeds_storage")],
+  [$checks, "Of the bugs in `test/mutants`, N break a property", scalar(@vizor_mutants)],
+  [$checks, "The suite `sim-full` plays N of them", seed_count("seeds_stream")]);
 
 my %documents;
 for (@numbers) {
-  my ($file, $words, $count) = @$_;
-  my $text = \($documents{$file} //= text_of("$root/$file"));
+  my ($file, $phrase, $count) = @$_;
+  my $text = \($documents{$file} //= read_file("$root/$file"));
   1 while $count =~ s/^(\d+)(\d{3})/$1,$2/;
-  my ($before, $after) = map { quotemeta =~ s/\\ /\\s+/gr } split(/\bN\b/, $words, 2);
+  my ($before, $after) = map { quotemeta =~ s/\\ /\\s+/gr } split(/\bN\b/, $phrase, 2);
   if ($$text !~ /$before\K\d[\d,]*(?=$after)/) {
-    push(@findings, "$file:1: it does not say \"" . $words =~ s/\bN\b/$count/r . "\"");
+    push(@findings, "$file:1: the document lacks the phrase \"" . $phrase =~ s/\bN\b/$count/r . "\"");
   } elsif ($& ne $count) {
     my $line = 1 + (substr($$text, 0, $-[0]) =~ tr/\n//);
-    push(@findings, "$file:$line: there are $count, not $&; run this with --rewrite") if !$rewrite;
+    push(@findings, "$file:$line: the number is $count, not $&; rerun with --rewrite") if !$rewrite;
     substr($$text, $-[0], length($&)) = $count;
   }
 }
 
 my %rates = map { $_ => 1 } $documents{$doc} =~ /^\| `(\w+)` \| \d+ \| \d* \|$/mg;
-for my $bug (@planted) {
-  push(@findings, "$doc:1: $bug has no row in the table of rates; test/mutants/run.sh measures it")
-    if !delete $rates{$bug};
+for my $mutant (@mutants) {
+  push(@findings, "$doc:1: $mutant has no row in the table of rates; test/mutants/run.sh measures it")
+    if !delete $rates{$mutant};
 }
-push(@findings, "$doc:1: $_ is planted no more; take its row out of the table of rates")
+push(@findings, "$doc:1: $_ is no longer a mutant; remove its row from the table of rates")
   for sort keys %rates;
 
 my (%rows, @lines);
@@ -109,30 +111,30 @@ for my $line (split(/\n/, $documents{$doc})) {
   ++$number;
   my $where = "$doc:$number";
   if ($line =~ /^\| ($id) \| ([^|]*) \| ([^|]*) \|$/) {
-    my ($row, $title, $shown) = ($1, $2, $3);
+    my ($row, $title, $cell) = ($1, $2, $3);
     push(@findings, "$where: $row has two rows") if $rows{$row}++;
-    my ($reason) = $shown =~ /(Cannot apply: .+)$/;
-    (my $named = $shown) =~ s/Cannot apply: .*//;
+    my ($reason) = $cell =~ /(Cannot apply: .+)$/;
+    (my $named = $cell) =~ s/Cannot apply: .*//;
     my @files = $named =~ /`([^`]+)`/g;
     if ($rewrite) {
       my $found = join(", ", map { "`$_`" } sort keys %{$tests{$row} // {}});
       $line = "| $row | $title | " . join("; ", grep { length } $found, $reason // "") . " |";
     } else {
       for my $file (@files) {
-        push(@findings, "$where: no test of $row is in $file any more; run this with --rewrite")
+        push(@findings, "$where: $file no longer tests $row; rerun with --rewrite")
           if !($tests{$row} // {})->{$file};
       }
     }
-    push(@findings, "$where: $row has neither a test nor a line why it cannot apply")
+    push(@findings, "$where: $row has neither a test nor a reason why it cannot apply")
       if !$tests{$row} && !$reason;
   }
   push(@lines, $line);
 }
 for my $row (sort keys %tests) {
-  push(@findings, "$doc:1: there is no row $row, but a test in " . join(", ", sort keys %{$tests{$row}}))
+  push(@findings, "$doc:1: $row has no row, but is tested in " . join(", ", sort keys %{$tests{$row}}))
     if !$rows{$row};
 }
-push(@findings, "$doc:1: there are no rows at all") if !%rows;
+push(@findings, "$doc:1: the table of failure cases is empty") if !%rows;
 if ($rewrite) {
   $documents{$doc} = join("\n", @lines) . "\n";
   for my $file (keys %documents) {

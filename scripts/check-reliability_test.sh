@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Plants one fault at a time in a tree of its own and checks that check-reliability.sh finds it.
+# Tests check-reliability.sh: introduces one inconsistency at a time in a temporary source tree.
+# shellcheck disable=SC2016 # The backquotes are Markdown, not command substitutions.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 tree=$(mktemp -d) || exit 2
@@ -8,7 +9,7 @@ trap 'rm -rf "$tree"' EXIT
 failed=0
 passed=0
 
-fresh_tree() {
+reset_tree() {
   rm -rf "${tree:?}"/*
   cat >"$tree/numbers" <<'END'
 0 scenarios in `test/scenarios`, 0 mutants in `test/mutants`, must detect 0 of the
@@ -32,7 +33,7 @@ END
   "$here/check-reliability.sh" --rewrite "$tree" >/dev/null
 }
 
-# expect NAME EXIT_CODE TEXT
+# expect NAME EXIT_CODE TEXT: checks the exit code of the script and that its output contains TEXT.
 expect() {
   local output code
   output=$("$here/check-reliability.sh" "$tree" 2>&1)
@@ -43,35 +44,35 @@ expect() {
     printf 'FAILED: %s; expected exit code %s and "%s", got %s:\n%s\n' "$1" "$2" "$3" "$code" "$output"
     failed=$((failed + 1))
   fi
-  fresh_tree
+  reset_tree
 }
 
-fresh_tree
-expect 'nothing is wrong' 0 '10 rows, 9 of them with tests, 0 finding(s)'
+reset_tree
+expect 'a consistent tree' 0 '10 rows, 9 of them with tests, 0 finding(s)'
 grep -qxF '| C21 | title | `core/c_test.cpp` |' "$tree/docs/internals/reliability.md" &&
   grep -qxF '| K5 | title | `core/c_test.cpp`, `e_test.py` |' "$tree/docs/internals/reliability.md" &&
   grep -qxF '| V4 | title | `sim/f.cpp` |' "$tree/docs/internals/reliability.md"
 expect 'the rows name their tests' $? '0 finding(s)'
 printf '| G1 | title |  |\n' >>"$tree/docs/internals/reliability.md"
-expect 'a row without anything' 1 'G1 has neither a test nor a line why it cannot apply'
+expect 'a row without a test' 1 'G1 has neither a test nor a reason why it cannot apply'
 rm "$tree/test/mutants/elections.mutants"
-expect 'a test that is gone' 1 'no test of V1 is in V1_b.mutant any more'
+expect 'a deleted test' 1 'V1_b.mutant no longer tests V1'
 rm "$tree/test/mutants/elections.mutants"
-expect 'a rate of a bug that is gone' 1 'V1_b is planted no more'
+expect 'the rate of a deleted mutant' 1 'V1_b is no longer a mutant'
 printf '== V1_c\n' >>"$tree/test/mutants/elections.mutants"
-expect 'a bug without its rate' 1 'V1_c has no row in the table of rates'
+expect 'a mutant without a rate' 1 'V1_c has no row in the table of rates'
 touch "$tree/test/scenarios/log/C2_b.scenario"
-expect 'one story more than a document says' 1 'reliability.md:1: there are 2, not 1; run this with'
+expect 'an outdated scenario count' 1 'reliability.md:1: the number is 2, not 1; rerun with'
 sed -i 's/set(seeds 9000)/set(seeds 8000)/' "$tree/test/sim/CMakeLists.txt"
-expect 'fewer seeds than a document says' 1 'reliability.md:2: there are 8,000, not 9,000'
+expect 'an outdated seed count' 1 'reliability.md:2: the number is 8,000, not 9,000'
 sed -i 's/plays/has/' "$tree/docs/reference/invariants.md"
-expect 'a number that nobody tells any more' 1 'does not say "The suite `sim-full` plays 8 of them"'
+expect 'a missing phrase' 1 'lacks the phrase "The suite `sim-full` plays 8 of them"'
 touch "$tree/test/scenarios/log/R9_x.scenario"
-expect 'a test without a row' 1 'there is no row R9, but a test in R9_x.scenario'
+expect 'a test without a row' 1 'R9 has no row, but is tested in R9_x.scenario'
 printf '| M3 | again | Cannot apply: because. |\n' >>"$tree/docs/internals/reliability.md"
-expect 'a row twice' 1 'M3 has two rows'
+expect 'a duplicate row' 1 'M3 has two rows'
 : >"$tree/docs/internals/reliability.md"
-expect 'no rows' 1 'there are no rows at all'
+expect 'no rows' 1 'the table of failure cases is empty'
 
 echo "check-reliability_test: $passed passed, $failed failed"
 [ "$failed" -eq 0 ]

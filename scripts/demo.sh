@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Three nodes and the page on this machine, until Ctrl-C. Needs no Docker and no privileges.
+# Runs three nodes and the web UI on this machine until Ctrl-C. Needs neither Docker nor root.
 set -u
 
 usage() {
@@ -14,12 +14,12 @@ Usage: scripts/demo.sh [options]
 TEXT
 }
 
-say() { printf '%s\n' "$*"; }
+print() { printf '%s\n' "$*"; }
 fail() {
   printf 'demo: %s\n' "$*" >&2
   exit 1
 }
-wrong_usage() {
+usage_error() {
   printf 'demo: %s\nTry: scripts/demo.sh --help\n' "$*" >&2
   exit 2
 }
@@ -31,7 +31,7 @@ base_port=11000
 vizor_port=8090
 data=
 build=
-stop_at_end=false
+exit_when_done=false
 preset=normal
 
 while [ $# -gt 0 ]; do
@@ -41,27 +41,28 @@ while [ $# -gt 0 ]; do
     --data) data=${2:-} && shift ;;
     --build) build=${2:-} && shift ;;
     --slow-motion) preset=slow-motion ;;
-    --exit) stop_at_end=true ;;
+    --exit) exit_when_done=true ;;
     -h | --help) usage && exit 0 ;;
-    *) wrong_usage "unknown option $1" ;;
+    *) usage_error "unknown option $1" ;;
   esac
-  shift || wrong_usage 'the last option needs a value'
+  shift || usage_error 'the last option needs a value'
 done
-is_port "$base_port" && is_port $((base_port + 1002)) ||
-  wrong_usage "--base-port \"$base_port\" is not a number between 1 and 64533"
-is_port "$vizor_port" || wrong_usage "--vizor-port \"$vizor_port\" is not a valid port"
+if ! is_port "$base_port" || ! is_port $((base_port + 1002)); then
+  usage_error "--base-port \"$base_port\" is not a number between 1 and 64533"
+fi
+is_port "$vizor_port" || usage_error "--vizor-port \"$vizor_port\" is not a valid port"
 
 names=(node0 node1 node2)
 http_ports=("$base_port" $((base_port + 1)) $((base_port + 2)))
 raft_ports=($((base_port + 1000)) $((base_port + 1001)) $((base_port + 1002)))
 endpoints="127.0.0.1:${http_ports[0]},127.0.0.1:${http_ports[1]},127.0.0.1:${http_ports[2]}"
-page="http://127.0.0.1:$vizor_port/"
+ui_url="http://127.0.0.1:$vizor_port/"
 pids=()
 temporary=
 
 is_running() { kill -0 "$1" 2>/dev/null; }
 
-# Ends what was started here: first asked, then, after 5 s, killed.
+# Stops the processes that this script started: with SIGTERM, and after 5 s with SIGKILL.
 clean_up() {
   local code=$? pid deadline
   trap - EXIT
@@ -96,14 +97,14 @@ check_ports() {
 
 build_graftd() {
   "$repository/scripts/install-deps.sh" || exit 1
-  say 'Building graftd. The first build takes about five minutes on two cores.'
+  print 'Building graftd. The first build takes about five minutes on two cores.'
   { cmake -S "$repository" --preset release --log-level=WARNING >/dev/null &&
     cmake --build "$repository/build/release" --target graftd; } ||
     fail 'the build failed; the errors are above'
   build=$repository/build/release
 }
 
-# start NAME ARGUMENT...: in the background, output into the data directory.
+# start NAME ARGUMENT...: runs graftd in the background, with its output in the data directory.
 start() {
   local name=$1
   shift
@@ -111,21 +112,22 @@ start() {
   pids+=($!)
 }
 
-# wait_until WHAT COMMAND...: polls for 15 s; ends with what the processes said if it is in vain.
+# wait_until DESCRIPTION COMMAND...: retries COMMAND until it succeeds. Exits with the end of each
+# process's stderr if 15 s pass or a process exits.
 wait_until() {
-  local what=$1 deadline pid
+  local description=$1 deadline pid
   shift
   deadline=$(($(now_ms) + 15000))
   until "$@" >/dev/null 2>&1; do
     for pid in "${pids[@]}"; do
-      is_running "$pid" || give_up "a process ended while the demo waited for $what"
+      is_running "$pid" || fail_with_logs "a process exited while the demo waited for $description"
     done
-    [ "$(now_ms)" -lt "$deadline" ] || give_up "$what did not happen within 15 s"
+    [ "$(now_ms)" -lt "$deadline" ] || fail_with_logs "timed out after 15 s while waiting for $description"
     sleep 0.02
   done
 }
 
-give_up() {
+fail_with_logs() {
   local errors
   for errors in "$data"/*.errors; do
     [ ! -s "$errors" ] || sed "s|^|$(basename "$errors" .errors): |" "$errors" | tail -n 5 >&2
@@ -140,12 +142,12 @@ http_get() {
   cat <&4
   exec 4>&-
 }
-voters() { client -o json members | tr '{' '\n' | grep -c '"role":"voter"'; }
-three_voters() { [ "$(voters)" = 3 ]; }
-leader_on_page() { http_get "$vizor_port" /api/status | grep -q '},"leader":"node'; }
+count_voters() { client -o json members | tr '{' '\n' | grep -c '"role":"voter"'; }
+has_three_voters() { [ "$(count_voters)" = 3 ]; }
+ui_shows_leader() { http_get "$vizor_port" /api/status | grep -q '},"leader":"node'; }
 
-run_shown() {
-  say "\$ graftd client ${*}"
+show_and_run() {
+  print "\$ graftd client ${*}"
   client "$@"
 }
 
@@ -153,7 +155,7 @@ if [ -z "$data" ]; then
   temporary=$(mktemp -d) || fail 'cannot create a temporary directory'
   data=$temporary
 else
-  mkdir -p "$data" && [ -w "$data" ] || fail "the directory $data cannot be written"
+  { mkdir -p "$data" && [ -w "$data" ]; } || fail "the directory $data cannot be written"
 fi
 
 check_ports
@@ -168,26 +170,26 @@ for i in 0 1 2; do
   join=()
   [ "$i" = 0 ] || join=(-join "127.0.0.1:${http_ports[0]}")
   start "${names[$i]}" node -id "${names[$i]}" -haddr "127.0.0.1:${http_ports[$i]}" \
-    -raddr "127.0.0.1:${raft_ports[$i]}" -vizor "${page%/}" -trace full -chaos -preset "$preset" \
+    -raddr "127.0.0.1:${raft_ports[$i]}" -vizor "${ui_url%/}" -trace full -chaos -preset "$preset" \
     "${join[@]}" "$data/${names[$i]}"
   [ "$i" != 0 ] || wait_until 'the first leader' client leader
 done
 wait_until 'a leader' client leader
-wait_until 'a leader in the web UI' leader_on_page
-say "The web UI shows a leader $(($(now_ms) - started)) ms after the start."
-wait_until 'three voters' three_voters
+wait_until 'a leader in the web UI' ui_shows_leader
+print "The web UI shows a leader $(($(now_ms) - started)) ms after the start."
+wait_until 'three voters' has_three_voters
 
-run_shown put user kj || fail 'the write failed'
-run_shown put a 1 b 2 || fail 'the write failed'
-run_shown get user || fail 'the read failed'
-run_shown members || fail 'the members could not be listed'
-say
-say "Web UI: $page"
-$stop_at_end && exit 0
+show_and_run put user kj || fail 'the write failed'
+show_and_run put a 1 b 2 || fail 'the write failed'
+show_and_run get user || fail 'the read failed'
+show_and_run members || fail 'the members could not be listed'
+print
+print "Web UI: $ui_url"
+$exit_when_done && exit 0
 
-say "Nodes: ${endpoints//,/, }; data and logs in $data"
-say 'Authentication is disabled. The nodes listen on localhost only.'
-say "Try: $graftd client -endpoints $endpoints put hello world"
-say "     kill -9 ${pids[1]}    (node0; the web UI shows the election)"
-say 'Ctrl-C stops everything.'
+print "Nodes: ${endpoints//,/, }; data and logs in $data"
+print 'Authentication is disabled. The nodes listen on localhost only.'
+print "Try: $graftd client -endpoints $endpoints put hello world"
+print "     kill -9 ${pids[1]}    (node0; the web UI shows the election)"
+print 'Ctrl-C stops everything.'
 while :; do sleep 1; done

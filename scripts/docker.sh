@@ -1,10 +1,14 @@
-# For the other scripts: `docker` with or without sudo, and a sentence when there is none.
+# shellcheck shell=bash
+# Helpers for the scripts that use Docker. Source this file and call find_docker first.
 
 docker_command=()
+
+# find_docker SCRIPT_NAME: determines whether docker needs sudo. Prints an error that begins with
+# SCRIPT_NAME and fails if the Docker daemon is not reachable.
 find_docker() {
-  local who=$1
+  local script_name=$1
   if ! command -v docker >/dev/null; then
-    echo "$who: docker is not installed; on Debian: apt-get install docker.io" >&2
+    echo "$script_name: docker is not installed; on Debian: apt-get install docker.io" >&2
     return 1
   fi
   if docker version >/dev/null 2>&1; then
@@ -13,16 +17,20 @@ find_docker() {
     sudo docker version >/dev/null 2>&1; then
     docker_command=(sudo docker)
   else
-    echo "$who: cannot reach the Docker daemon; is it running, and do you have access?" >&2
+    echo "$script_name: cannot reach the Docker daemon; is it running, and do you have access?" >&2
     docker version 2>&1 | tail -n 1 >&2
     return 1
   fi
 }
-docker_() { "${docker_command[@]}" "$@"; }
+run_docker() { "${docker_command[@]}" "$@"; }
 
-image_exists() { docker_ image inspect "$1" >/dev/null 2>&1; }
-container_runs() { [ "$(docker_ container inspect -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]; }
-container_exists() { docker_ container inspect "$1" >/dev/null 2>&1; }
+image_exists() { run_docker image inspect "$1" >/dev/null 2>&1; }
+container_is_running() {
+  [ "$(run_docker container inspect -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]
+}
+container_exists() { run_docker container inspect "$1" >/dev/null 2>&1; }
 
+# shellcheck disable=SC2034 # Used by the scripts that source this file.
 log_pilot_image=registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat
+# shellcheck disable=SC2034
 network=mynet

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Throws mutated input at what reads the outside world, from the corpus in test/fuzz/corpus: requests
-# (http), those of etcd's clients (etcd), peer streams (frames), stored rows (rows), what vizor is sent
-# (events). An input that crashes is kept as build/fuzz/found/NAME-*; put it into the archive when it is
-# mended.
+# Fuzzes the parsers of external input, starting from the corpus in test/fuzz/corpus. An input that
+# causes a crash is saved as build/fuzz/found/NAME-*; add it to the corpus archive with the fix.
 # Usage: scripts/fuzz.sh [--seconds N] [NAME...]
-#   --seconds N    for each (default 8), two at a time
-# It is built without optimising, which is quick to build and tries few inputs. For a long hunt,
-# write -O1 into the preset fuzz.
+#   --seconds N   how long each fuzzer runs (default 8); two run at a time
+#   NAME          http (HTTP requests), etcd (etcd requests), frames (peer streams), rows (stored
+#                 rows) or events (vizor's input); default: all
+# The preset `fuzz` uses -O0, which builds quickly but runs slowly. Change it to -O1 for long runs.
 set -u
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
 cd "$repository" || exit 1
@@ -30,14 +29,15 @@ cmake --preset fuzz >/dev/null || exit 1
 cmake --build --preset fuzz --target "${names[@]/#/fuzz_}" || exit 1
 mkdir -p build/fuzz/found
 
-# What is new goes into build/, never into the tree. The log's last lines tell why one failed.
+# fuzz_one NAME SECONDS: runs one fuzzer. New inputs are written to build/, never to the source tree.
 fuzz_one() {
-  local name=$1 seconds=$2 log=build/fuzz/$1.log new=build/fuzz/new-$1 old=build/fuzz/corpus-$1
-  mkdir -p "$new" "$old"
-  tar -xzf "test/fuzz/corpus/$name.tar.gz" -C "$old" || return 1
+  local name=$1 seconds=$2 log=build/fuzz/$1.log new_inputs=build/fuzz/new-$1
+  local corpus=build/fuzz/corpus-$1
+  mkdir -p "$new_inputs" "$corpus"
+  tar -xzf "test/fuzz/corpus/$name.tar.gz" -C "$corpus" || return 1
   if "build/fuzz/test/fuzz/fuzz_$name" -max_total_time="$seconds" -timeout=5 -rss_limit_mb=1024 \
     -max_len=4096 -artifact_prefix="build/fuzz/found/$name-" -print_final_stats=1 \
-    "$new" "$old" >"$log" 2>&1; then
+    "$new_inputs" "$corpus" >"$log" 2>&1; then
     echo "fuzz: $name: $(sed -n 's/^stat::number_of_executed_units: *//p' "$log") inputs," \
       "$(sed -n 's/.*cov: \([0-9]*\).*/\1/p' "$log" | tail -n 1) edges, nothing found"
   else
@@ -47,4 +47,4 @@ fuzz_one() {
   fi
 }
 export -f fuzz_one
-printf '%s\n' "${names[@]}" | xargs -P 2 -I{} bash -c 'fuzz_one "$1" "$2"' _ {} "$seconds"
+printf '%s\n' "${names[@]}" | xargs -P 2 -I{} bash -c 'fuzz_one "$@"' _ {} "$seconds"

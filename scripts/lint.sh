@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Checks the house rules that no compiler checks. Usage: scripts/lint.sh [DIRECTORY]
-# Every finding is one line: FILE:LINE: what is wrong and what to do. Exit code 1 if there is one.
+# Checks the project's rules that the compiler cannot: layering, the determinism of core/, line and
+# function length, and formatting.
+# Usage: scripts/lint.sh [DIRECTORY]
+# Prints one line per finding, in the form FILE:LINE: MESSAGE. Exits with 1 if there is a finding.
 set -u
 here=$(cd "$(dirname "$0")" && pwd) || exit 2
 root=$(cd "${1:-$here/..}" && pwd) || exit 2
@@ -12,7 +14,8 @@ report() {
   findings=$((findings + 1))
 }
 
-# Tracked files and new ones that are not ignored; without git, all.
+# Prints the tracked files and the untracked files that git does not ignore. Outside a git repository,
+# prints all files.
 list_files() {
   if git -C "$root" rev-parse --show-toplevel 2>/dev/null | grep -qxF "$root"; then
     git ls-files --cached --others --exclude-standard
@@ -21,10 +24,10 @@ list_files() {
   fi | while IFS= read -r file; do [ -f "$file" ] && printf '%s\n' "$file"; done | sort -u
 }
 
-all=$(list_files)
-matching() { printf '%s\n' "$all" | grep -E "$1" || true; }
+all_files=$(list_files)
+matching() { printf '%s\n' "$all_files" | grep -E "$1" || true; }
 
-# grep_rule PATTERN MESSAGE FILE...: each line that matches is a finding.
+# grep_rule PATTERN MESSAGE FILE...: reports every line that matches PATTERN.
 grep_rule() {
   local pattern=$1 message=$2
   shift 2
@@ -34,7 +37,7 @@ grep_rule() {
   done < <(grep -nHE -- "$pattern" "$@" 2>/dev/null)
 }
 
-# Comments and string literals do not count for banned names.
+# code_rule PATTERN MESSAGE FILE...: like grep_rule, but ignores C++ comments and string literals.
 code_rule() {
   local pattern=$1 message=$2 hit
   shift 2
@@ -56,33 +59,33 @@ check_layers() {
   done < <(python3 "$here/check-includes.py" "$root" 2>&1)
   mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$')
   grep_rule '^[[:space:]]*#[[:space:]]*include <([a-zA-Z0-9_]+/|[a-z0-9_]+\.h>|sqlite|zlib)' \
-    'core includes only core/ and the standard library' "${files[@]}"
-  while read -r count folder; do
-    [ "$count" -le 40 ] || report "$folder/:1: $count files side by side; make rooms, 40 are the limit"
-  done < <(printf '%s\n' "$all" | grep / | sed 's|/[^/]*$||' | sort | uniq -c)
+    'core/ may include only core/ and the standard library' "${files[@]}"
+  while read -r count directory; do
+    [ "$count" -le 40 ] ||
+      report "$directory/:1: the directory has $count files, but the limit is 40; split it"
+  done < <(printf '%s\n' "$all_files" | grep / | sed 's|/[^/]*$||' | sort | uniq -c)
 }
 
-check_core_names() {
+check_core_determinism() {
   local files
   mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$')
   [ ${#files[@]} -gt 0 ] || return 0
-  local advice='the core is told, it never asks'
   code_rule '(system|steady|high_resolution)_clock|\b(clock_gettime|gettimeofday|time\(NULL)' \
-    "no clock in core: time is an argument ($advice)" "${files[@]}"
-  code_rule 'random_device|mt19937|\brand\(' "no chance in core but core/random.hpp ($advice)" \
-    "${files[@]}"
+    'core/ must not read a clock; pass the time as an argument' "${files[@]}"
+  code_rule 'random_device|mt19937|\brand\(' \
+    'core/ must get random numbers from core/random.hpp' "${files[@]}"
   code_rule '#include <(thread|mutex|shared_mutex|condition_variable|atomic|future)>|std::(thread|jthread|mutex|atomic)' \
-    'no thread and no lock in core' "${files[@]}"
+    'core/ must not use threads, locks or atomics' "${files[@]}"
   mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vE '^core/ensure\.cpp$')
-  code_rule '#include <(iostream|fstream|cstdio|filesystem)>|std::c(out|err)' 'no I/O in core' \
-    "${files[@]}"
+  code_rule '#include <(iostream|fstream|cstdio|filesystem)>|std::c(out|err)' \
+    'core/ must not perform I/O' "${files[@]}"
   code_rule 'unordered_(map|set|multi)' \
-    'no unordered container in core: its order differs from run to run' "${files[@]}"
-  code_rule '\b(throw|catch|try)\b' 'no exception in core: name the alternative in a variant' \
+    'core/ must not use unordered containers, whose order is not deterministic' "${files[@]}"
+  code_rule '\b(throw|catch|try)\b' 'core/ must not use exceptions; return errors in a variant' \
     "${files[@]}"
 }
 
-check_lengths() {
+check_line_lengths() {
   local files hit
   mapfile -t files < <(matching '\.(cpp|hpp|js)$' | grep -v '\.min\.js$')
   [ ${#files[@]} -gt 0 ] || return 0
@@ -90,13 +93,13 @@ check_lengths() {
     [ -n "$hit" ] && report "$hit"
   done < <(awk '{ line = $0; gsub(/[\x80-\xbf]/, "", line)
                   if (length(line) > 100)
-                    print FILENAME ":" FNR ": " length(line) " columns; 100 are the limit" }' \
+                    print FILENAME ":" FNR ": the line has " length(line) " columns, but the limit is 100" }' \
              "${files[@]}" | cat)
 }
 
-# A function ends with a brace in the column where its first line began; with this repository's
-# format that is enough to measure it.
-check_functions() {
+# Finds the end of a function as the first closing brace with the indentation of the function's first
+# line, which is reliable for code that clang-format has formatted.
+check_function_lengths() {
   local files hit
   mapfile -t files < <(matching '\.(cpp|hpp)$')
   [ ${#files[@]} -gt 0 ] || return 0
@@ -114,27 +117,27 @@ check_functions() {
       } }
     open && /^ *\}/ && indent_of($0) == indent {
       if (FNR - start + 1 > 70)
-        print FILENAME ":" start ": a function of " FNR - start + 1 " lines; 70 are the limit"
+        print FILENAME ":" start ": the function has " FNR - start + 1 " lines, but the limit is 70"
       open = 0 }' "${files[@]}")
 }
 
-check_words() {
+check_banned_text() {
   local files
   mapfile -t files < <(matching '\.(cpp|hpp|js|css|html|sh|py|txt|cmake|md|yaml|yml|conf)$|(^|/)Dockerfile')
-  # Spelled in parts, so that this file does not find itself.
+  # The patterns are split so that they do not match this file.
   local task='TO''DO|FIX''ME|XX''X\b'
-  grep_rule "\\b($task)" 'an open task: do it or open an issue' "${files[@]}"
+  grep_rule "\\b($task)" 'unfinished work; finish it or open an issue' "${files[@]}"
   local machine='/wo''rk/|/ho''me/[a-z]+/|/tmp/cmd''tmp|\.libr''ary|\bfa''rm-'
   mapfile -t files < <(printf '%s\n' "${files[@]}" | grep -vE '_test\.cpp$')
-  grep_rule "($machine)" 'a path of one machine: make it relative or an option' "${files[@]}"
+  grep_rule "($machine)" 'machine-specific path; use a relative path or an option' "${files[@]}"
   mapfile -t files < <(matching '\.(cpp|hpp)$')
-  code_rule 'using namespace std;' 'write std:: where it is used' "${files[@]}"
+  code_rule 'using namespace std;' 'do not import namespace std; qualify names with std::' "${files[@]}"
   code_rule 'std::(format|expected|source_location)\b' \
-    'not in GCC 12 and clang 14: use another way' "${files[@]}"
+    'not available in both GCC 12 and clang 14' "${files[@]}"
   mapfile -t files < <(matching '\.hpp$')
   [ ${#files[@]} -gt 0 ] || return 0
   while IFS= read -r file; do
-    [ -n "$file" ] && report "$file:1: a header begins with #pragma once"
+    [ -n "$file" ] && report "$file:1: the header lacks #pragma once"
   done < <(grep -L '^#pragma once$' "${files[@]}")
 }
 
@@ -153,14 +156,14 @@ check_format() {
 }
 
 check_layers
-check_core_names
-check_lengths
-check_functions
-check_words
+check_core_determinism
+check_line_lengths
+check_function_lengths
+check_banned_text
 check_format
 
 if [ "$findings" -gt 0 ]; then
   echo "lint: $findings finding(s)"
   exit 1
 fi
-echo "lint: all rules hold in $(printf '%s\n' "$all" | wc -l) files"
+echo "lint: no findings in $(printf '%s\n' "$all_files" | wc -l) files"

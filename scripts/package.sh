@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Makes graftd_VERSION_ARCH.deb of the release build, and its debug symbols apart (graftd-dbgsym),
-# in build/package. What is in it says container/debian.
+# Builds graftd_VERSION_ARCH.deb and the debug symbol package graftd-dbgsym in build/package. The files
+# in container/debian define their contents.
 # Usage: scripts/package.sh [--binary PATH]
-#   --binary PATH   this graftd, built on Debian 12 with debug symbols, instead of building one
+#   --binary PATH   package this graftd, built on Debian 12 with debug symbols, instead of building one
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
@@ -32,15 +32,15 @@ fi
 [ -x "$binary" ] || fail "$binary is not an executable file"
 command -v dh >/dev/null || fail 'debhelper is missing; scripts/install-deps.sh package installs it'
 
-# describe FILE ARGUMENT...: what the program says about itself.
-describe() {
+# save_output FILE ARGUMENT...: runs graftd with the arguments and writes its output to FILE.
+save_output() {
   local file=$1
   shift
   mkdir -p "$(dirname "$file")"
   "$binary" "$@" >"$file" || fail "$binary failed to run \"$*\", whose output the package needs"
 }
 
-# The version is the program's; the changes are told in CHANGELOG.md, once.
+# write_changelog VERSION: prints a Debian changelog that refers to CHANGELOG.md for the changes.
 write_changelog() {
   local version=$1 date
   date=$(git log -1 --format=%cD 2>/dev/null || date -R)
@@ -57,11 +57,11 @@ cp -r container/debian "$tree/debian"
 cp -r README.md docs "$tree/"
 cp "$binary" "$tree/built/graftd"
 for page in graftd graftd-node graftd-client graftd-vizor graftd-chaos graftd-cert; do
-  describe "$tree/built/man/$page.1" man "$page"
+  save_output "$tree/built/man/$page.1" man "$page"
 done
-describe "$tree/built/completion/graftd" completion bash
-describe "$tree/built/completion/_graftd" completion zsh
-describe "$tree/built/completion/graftd.fish" completion fish
+save_output "$tree/built/completion/graftd" completion bash
+save_output "$tree/built/completion/_graftd" completion zsh
+save_output "$tree/built/completion/graftd.fish" completion fish
 version=$("$binary" --version | awk '{ print $2; exit }')
 write_changelog "$version" >"$tree/debian/changelog"
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Builds with sanitizers and runs the suites that fit them: address and undefined behaviour for the
-# unit tests, the stories and the simulator, on the model of a disk and on the real store; thread
-# for what has threads, and for real nodes.
-# Usage: scripts/sanitize.sh [address|thread]...     (both if none is named)
-# Ends with "N passed, N failed"; exit code 1 if one failed. What a suite printed is in
-# build/asan/NAME.log or build/tsan/NAME.log.
+# Builds graftd with sanitizers and runs the tests that suit each one.
+# Usage: scripts/sanitize.sh [address|thread]...     (default: both)
+#   address   AddressSanitizer and UndefinedBehaviorSanitizer: unit tests, scenarios, and the simulator
+#             with both the disk model and the real store
+#   thread    ThreadSanitizer: the unit tests of modules that use threads, and the end-to-end tests
+# The last line is "N passed, N failed", and the exit code is 1 if a suite failed. The output of each
+# suite is in build/asan/NAME.log or build/tsan/NAME.log.
 set -u
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
 cd "$repository" || exit 1
@@ -19,8 +20,8 @@ done
 passed=0
 failed=0
 
-# suite DIRECTORY NAME COMMAND...
-suite() {
+# run_suite BUILD_DIRECTORY NAME COMMAND...: runs COMMAND with its output in a log file, and counts it.
+run_suite() {
   local log=$1/$2.log name=$2 start=$SECONDS
   shift 2
   if "$@" >"$log" 2>&1; then
@@ -43,46 +44,48 @@ build() {
   exit 1
 }
 
-# The programs that test the rooms of these top folders: core_kv_test, core_raft_test ...
-tests_of() {
+# Prints the test programs of the given top-level directories: core_kv_test, core_raft_test and so on.
+test_programs() {
   local top
   for top in "$@"; do
     sed -nE "s|^graftd_test_module\(($top(/[a-z]+)?).*|\1_test|p" test/CMakeLists.txt | tr / _
   done
 }
 
-address() {
-  local at=build/asan name units targets=(sim_test graftd_scenarios graftd_sim)
-  mapfile -t units < <(tests_of core store net viz cmd)
+run_address() {
+  local dir=build/asan name units targets=(sim_test graftd_scenarios graftd_sim)
+  mapfile -t units < <(test_programs core store net viz cmd)
   export ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1
   export UBSAN_OPTIONS=print_stacktrace=1
   build asan "${units[@]}" "${targets[@]}"
-  # Thousands of forks of a watched process take an hour; what they try, the seeds below try too.
+  # The excluded tests fork thousands of times, which takes an hour under AddressSanitizer. The
+  # simulator runs below cover the same code.
   for name in "${units[@]}"; do
-    suite $at "$name" "$at/test/$name" \
+    run_suite $dir "$name" "$dir/test/$name" \
       --source-file-exclude='*enumeration_test*,*failing_disk_test*,*/log/crash_test*'
   done
-  suite $at sim_test $at/test/sim/sim_test
-  suite $at stories $at/graftd_scenarios test/scenarios
-  suite $at seeds $at/graftd_sim --seeds 1..100 --seconds 60 --jobs 2 --within 60
-  suite $at seeds_real_store $at/graftd_sim --storage real --seeds 1..100 --seconds 25 --jobs 2 --within 60
+  run_suite $dir sim_test $dir/test/sim/sim_test
+  run_suite $dir scenarios $dir/graftd_scenarios test/scenarios
+  run_suite $dir seeds $dir/graftd_sim --seeds 1..100 --seconds 60 --jobs 2 --within 60
+  run_suite $dir seeds_real_store $dir/graftd_sim --storage real --seeds 1..100 --seconds 25 \
+    --jobs 2 --within 60
 }
 
-# The sanitizer wants its memory where a random layout may have put something else.
-thread() {
-  local at=build/tsan name units still=()
-  mapfile -t units < <(tests_of net viz cmd)
-  setarch -R true 2>/dev/null && still=(setarch -R)
+run_thread() {
+  local dir=build/tsan name units no_aslr=()
+  mapfile -t units < <(test_programs net viz cmd)
+  # Address space randomization can map memory into the ranges that ThreadSanitizer reserves.
+  setarch -R true 2>/dev/null && no_aslr=(setarch -R)
   export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
   build tsan "${units[@]}" graftd
   for name in "${units[@]}"; do
-    suite $at "$name" "${still[@]}" "$at/test/$name"
+    run_suite $dir "$name" "${no_aslr[@]}" "$dir/test/$name"
   done
-  GRAFTD_E2E_HTTP_THREADS=3 suite $at e2e "${still[@]}" test/e2e/run.py --graftd $at/graftd
+  GRAFTD_E2E_HTTP_THREADS=3 run_suite $dir e2e "${no_aslr[@]}" test/e2e/run.py --graftd $dir/graftd
 }
 
 for kind in "${kinds[@]}"; do
-  $kind
+  "run_$kind"
 done
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Takes the pictures of the page at the top of README.md anew: docs/page.png and docs/page-dark.png.
+# Regenerates the screenshots of the web UI in README.md: docs/page.png and docs/page-dark.png.
 # Usage: scripts/screenshots.sh
-# Run it when the first screen has changed, and look at them before you commit them.
+# Run it after a change to the home view, and inspect the images before you commit them.
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
@@ -9,5 +9,5 @@ scripts/install-deps.sh e2e ui
 cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
 [ -n "$(fc-list Inter)" ] ||
-  echo 'picture: apt-get install fonts-inter, or the pictures will use other fonts' >&2
+  echo 'screenshots: the font Inter is missing, so another is used; apt-get install fonts-inter' >&2
 exec python3 test/e2e/screenshots.py

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Real nodes under load and faults for as long as wished (default one hour): test/soak/soak.py says
-# what is done and judged.
+# Runs real nodes under load and faults, by default for one hour. test/soak/soak.py describes the
+# faults and the checks.
 # Usage: scripts/soak.sh [--minutes N] [--seed N] [--only FAULT[,FAULT]]
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Ends what scripts/run.sh and the commands of docs/operations/docker.md started, and removes the network.
-# Volumes of nodes are kept unless --volumes is given.
+# Removes the containers that scripts/run.sh and the commands in docs/operations/docker.md start, and
+# their network.
+# Usage: scripts/stop.sh [--volumes]
+#   --volumes   also remove the nodes' data volumes
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
@@ -17,11 +19,11 @@ esac
 find_docker stop || exit 1
 for name in node0 node1 node2 raft-cli log-pilot logstash vizor; do
   container_exists "$name" || continue
-  docker_ stop -t 5 "$name" >/dev/null 2>&1 || true
-  # One that was started with --rm is gone by now, or about to be.
-  docker_ rm -f "${volumes[@]}" "$name" >/dev/null 2>&1 || true
+  run_docker stop -t 5 "$name" >/dev/null 2>&1 || true
+  # This fails for a container that was started with --rm, which Docker removes by itself.
+  run_docker rm -f "${volumes[@]}" "$name" >/dev/null 2>&1 || true
 done
-if docker_ network inspect "$network" >/dev/null 2>&1; then
-  docker_ network rm "$network" >/dev/null ||
+if run_docker network inspect "$network" >/dev/null 2>&1; then
+  run_docker network rm "$network" >/dev/null ||
     echo "stop: the network $network is used by other containers and was not removed" >&2
 fi

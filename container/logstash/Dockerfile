@@ -1,9 +1,9 @@
-# Forwards what log-pilot or Filebeat send to vizor, as the seed did.
+# Forwards the output of log-pilot or Filebeat to vizor, as in the original demo.
 ARG LOGSTASH=docker.elastic.co/logstash/logstash:7.17.29
 FROM ${LOGSTASH}
-# The image's own pipeline prints everything, its own settings look for an Elasticsearch.
+# The default pipeline prints every event, and the default settings require Elasticsearch.
 RUN rm -f /usr/share/logstash/pipeline/logstash.conf
-# Its entrypoint rewrites the settings when variables ask for it, so they are its user's.
+# The image's entrypoint may rewrite the settings from environment variables, so its user must own them.
 COPY --chown=logstash:root logstash.yml /usr/share/logstash/config/logstash.yml
 COPY --chown=logstash:root logstash.conf /usr/share/logstash/pipeline/logstash.conf
 ENV LS_JAVA_OPTS="-Xms256m -Xmx256m"

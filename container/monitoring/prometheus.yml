@@ -1,5 +1,5 @@
-# Scrapes the three nodes and vizor of container/compose.yaml; put your own addresses in their place.
-# docs/operations/monitoring.md says what the metrics mean.
+# Scrapes the three nodes and vizor of container/compose.yaml; replace the targets with your own.
+# docs/operations/monitoring.md describes the metrics.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,5 +1,5 @@
-# What judges a change of a hot path: `cmake --build build/release --target graftd_bench`. No part
-# of a build or a test, and absent without Debian's libbenchmark-dev.
+# Microbenchmarks of the hot paths: `cmake --build build/release --target graftd_bench`. The target is
+# not part of the default build or of a test suite, and requires Debian's libbenchmark-dev.
 find_package(benchmark QUIET)
 if(NOT benchmark_FOUND)
   return()

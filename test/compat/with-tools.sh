@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a test of this folder after installing into build/tools what Debian does not package:
+# Runs a test of this directory after installing into build/tools what Debian does not package:
 # kube-apiserver from conda-forge, if micromamba is available, and the npm package etcd3. If an
 # installation is impossible, the test reports that it was skipped.
 # Usage: test/compat/with-tools.sh TEST [ARGUMENT...]

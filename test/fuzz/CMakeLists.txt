@@ -1,5 +1,5 @@
-# What comes from outside, against libFuzzer; scripts/fuzz.sh builds it with the preset fuzz. Each
-# links as little as it can: with these flags every file costs a multiple.
+# libFuzzer targets for the parsers of external input. scripts/fuzz.sh builds them with the preset
+# `fuzz`. Each links as few libraries as possible, because instrumented code is slow to compile.
 function(graftd_add_fuzzer name)
   add_executable(fuzz_${name} ${name}.cpp)
   target_link_libraries(fuzz_${name} PRIVATE graftd_settings ${ARGN})

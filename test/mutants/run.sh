@@ -1,56 +1,68 @@
 #!/usr/bin/env bash
-# Plants one bug at a time in a copy of one source file, links it before the real one into the
-# story player and the simulator, and expects one of them to fail. Bugs of the store are planted in
-# the simulator alone, which then stores through it.
+# Mutation tests. For each mutant, patches a copy of one source file, links it ahead of the real object
+# file into the scenario runner and the simulator, and expects one of them to fail. Mutants in store/
+# are tested only by the simulator, with --storage real.
 #
-# Usage: run.sh SOURCE_DIR WORK_DIR CXX STORY_OBJECTS SIM_OBJECTS LIBRARIES [NAME...]
-#        run.sh SOURCE_DIR WORK_DIR   only tells which bugs no longer fit the code; takes a second
-# The bugs are in *.mutants, a file for each area of the catalogue; "== NAME" begins one.
-# Lists of files are separated by ":". Prints one line a mutant: caught by what, after how many
-# seeds. A seed that fails without the bug, too, has caught nothing. Exit code 1 if one survives.
-# With MUTANT_RATE_SEEDS=N it prints, as rows of a table, how many of the seeds 1..N each bug breaks,
-# and the first of them; stories are left out, and nothing is judged.
-# Where a mutant names checks of vizor (`vizor CHECK...`), its checker, which sees the event lines
-# only, has to find the bug alone, too, and by one of these. MUTANT_STREAM_SEEDS=N lets it try N
-# seeds for every mutant. `seed N` is tried before all others: it has shown the bug before.
+# Usage: run.sh SOURCE_DIR WORK_DIR CXX SCENARIO_OBJECTS SIM_OBJECTS LIBRARIES [NAME...]
+#        run.sh SOURCE_DIR WORK_DIR   only check that every mutant still applies (takes a second)
+# The three lists of files are separated by ":". Prints one line per mutant with the scenarios and the
+# seed that caught it. A seed that also fails without the mutant does not count. Exits with 1 if a
+# mutant survives, and with 2 if the tests could not be run.
+#
+# The mutants are defined in *.mutants, one file per group of failure cases, by these lines:
+#   == NAME          starts a mutant
+#   file PATH        the source file to patch
+#   -TEXT, +TEXT     the lines to replace, which must occur exactly once, and their replacement
+#   vizor CHECK...   vizor's checker, which sees only events, must also detect the mutant with one of
+#                    these checks
+#   seed N           a seed that is known to show the mutant to vizor; it is tried first
+#
+# Environment variables:
+#   MUTANT_SEEDS          seeds to try on a mutant that no scenario catches (default 3000)
+#   MUTANT_SEEDS_BESIDE   seeds to try on a mutant that a scenario has caught (default 10)
+#   MUTANT_STREAM_SEEDS   seeds on which to run vizor's checker, for every mutant (default 0)
+#   MUTANT_RATE_SEEDS     if N > 0, skip the scenarios and only print a Markdown table of how many of
+#                         the seeds 1..N fail with each mutant
+#   MUTANT_JOBS           mutants to test in parallel (default 2)
 set -u
-# KiB. A planted bug may take memory without end; it fails then, and not the machine.
+# A mutant may allocate without bound. This limit, in KiB, makes it fail before the machine does.
 ulimit -v $((6 * 1024 * 1024))
 source_dir=$1
 work_dir=$2
 shift 2
-only_fit=yes
+check_only=yes
 if [ $# -gt 0 ]; then
-  only_fit=
+  check_only=
   cxx=$1
-  IFS=: read -ra story_objects <<<"$2"
+  IFS=: read -ra scenario_objects <<<"$2"
   IFS=: read -ra sim_objects <<<"$3"
   IFS=: read -ra libraries <<<"$4"
   shift 4
 fi
 
-seeds_max=${MUTANT_SEEDS:-3000}     # for a mutant that no story catches
-seeds_beside=${MUTANT_SEEDS_BESIDE:-10}  # to tell what the simulator would have needed
+seeds_max=${MUTANT_SEEDS:-3000}
+seeds_after_scenario=${MUTANT_SEEDS_BESIDE:-10}
 seeds_stream=${MUTANT_STREAM_SEEDS:-0}
-seeds_vizor_max=2000                # for a mutant that names checks of vizor
+seeds_vizor_max=2000 # for a mutant with a `vizor` line
 seeds_rate=${MUTANT_RATE_SEEDS:-0}
 jobs=${MUTANT_JOBS:-2}
 seconds=60
 seconds_store=20
 
 rm -rf "$work_dir"
-mkdir -p "$work_dir/planted" || exit 2
-awk -v folder="$work_dir/planted" '
-  /^== / { close(out); out = folder "/" $2 ".mutant"; next }
+mkdir -p "$work_dir/definitions" || exit 2
+awk -v directory="$work_dir/definitions" '
+  /^== / { close(out); out = directory "/" $2 ".mutant"; next }
   out { print >out }' "$source_dir"/test/mutants/*.mutants
-mutants=("${@/#/$work_dir/planted/}")
+mutants=("${@/#/$work_dir/definitions/}")
 mutants=("${mutants[@]/%/.mutant}")
 if [ $# -eq 0 ]; then
-  mutants=("$work_dir"/planted/*.mutant)
+  mutants=("$work_dir"/definitions/*.mutant)
 fi
 
-# The lines with "-" must be in the file exactly once; those with "+" take their place.
-plant() {
+# apply_mutant MUTANT SOURCE TARGET: writes the patched SOURCE to TARGET. Fails unless the mutant's "-"
+# lines occur exactly once in SOURCE.
+apply_mutant() {
   perl -e '
     my ($mutant, $source, $target) = @ARGV;
     my (@old, @new);
@@ -65,7 +77,7 @@ plant() {
     my $text = <$from>;
     my $old = join("\n", @old);
     my $found = () = $text =~ /\Q$old\E/g;
-    die "$mutant: its lines are $found times in $source, not once\n" if $found != 1;
+    die "$mutant: the lines to replace occur $found times in $source, but must occur once\n" if $found != 1;
     my $new = join("\n", @new);
     $text =~ s/\Q$old\E/$new/;
     open(my $to, ">", $target) or die "$target: $!\n";
@@ -73,26 +85,27 @@ plant() {
   ' "$1" "$2" "$3"
 }
 
-# Code that has changed since a bug was written down is told at once.
+# Report outdated mutants before anything is compiled.
 outdated=0
 for mutant in "${mutants[@]}"; do
-  plant "$mutant" "$source_dir/$(sed -n 's/^file //p' "$mutant")" /dev/null || outdated=1
+  apply_mutant "$mutant" "$source_dir/$(sed -n 's/^file //p' "$mutant")" /dev/null || outdated=1
 done
 [ $outdated -eq 0 ] || exit 2
-[ -z "$only_fit" ] || exit 0
+[ -z "$check_only" ] || exit 0
 
-# Without a bug nothing may fail: neither a story, nor a seed that is to have caught a mutant.
-sound=$work_dir/sound
-mkdir -p "$sound"
-"$cxx" "${story_objects[@]}" "${libraries[@]}" -o "$sound/stories" &&
-  "$cxx" "${sim_objects[@]}" "${libraries[@]}" -o "$sound/sim" || exit 2
-if ! "$sound/stories" "$source_dir/test/scenarios" >"$sound/stories.log" 2>&1; then
-  echo "run.sh: stories fail without any planted bug; repair them first:" >&2
-  cat "$sound/stories.log" >&2
+# Build the unmodified programs. All scenarios must pass with them, and so must any seed that is
+# credited with catching a mutant.
+baseline=$work_dir/baseline
+mkdir -p "$baseline"
+"$cxx" "${scenario_objects[@]}" "${libraries[@]}" -o "$baseline/scenarios" &&
+  "$cxx" "${sim_objects[@]}" "${libraries[@]}" -o "$baseline/sim" || exit 2
+if ! "$baseline/scenarios" "$source_dir/test/scenarios" >"$baseline/scenarios.log" 2>&1; then
+  echo "run.sh: scenarios fail without a mutant; fix them first:" >&2
+  cat "$baseline/scenarios.log" >&2
   exit 2
 fi
 
-# What all files of the core include, compiled once.
+# Precompile the headers that most files in core/ include.
 cat >"$work_dir/core.hpp" <<'END'
 #include "core/replica/state.hpp"
 #include <algorithm>
@@ -100,16 +113,17 @@ END
 "$cxx" -std=c++20 -O1 -I "$source_dir" -x c++-header "$work_dir/core.hpp" \
   -o "$work_dir/core.hpp.gch" || exit 2
 
-# Prints "seed property" of the first violation that vizor's checker finds, "-" for none, and
-# "NOT ..." before it if it is none of those expected. A seed at which the server stops itself
-# shows vizor nothing, so each is a process of its own.
+# try_stream DIRECTORY EXPECTED_CHECKS FIRST_SEED SIM_ARGUMENT...
+# Prints "SEED CHECK" for the first violation that vizor's checker finds, or "-" if there is none. The
+# output starts with "NOT" if checks are expected and none of them failed. Each seed runs in its own
+# process, because a mutant can abort the simulator before vizor detects anything.
 try_stream() {
-  local own=$1 expected=$2 first=$3 seeds=$seeds_stream seed found=-
+  local dir=$1 expected=$2 first=$3 seeds=$seeds_stream seed found=-
   shift 3
   [ -z "$expected" ] || [ "$seeds" -gt 0 ] || seeds=$seeds_vizor_max
   for seed in $first $(seq "$seeds"); do
-    timeout 60 "$own/sim" --seed "$seed" "$@" --stream-only >"$own/stream.log" 2>&1 && continue
-    found=$(sed -n 's/^FAILED seed \([0-9]*\): stream: \([a-z-]*\):.*/\1 \2/p' "$own/stream.log" |
+    timeout 60 "$dir/sim" --seed "$seed" "$@" --stream-only >"$dir/stream.log" 2>&1 && continue
+    found=$(sed -n 's/^FAILED seed \([0-9]*\): stream: \([a-z-]*\):.*/\1 \2/p' "$dir/stream.log" |
       head -1)
     found=${found:--}
     [ "$found" = - ] || break
@@ -120,94 +134,98 @@ try_stream() {
   printf '%s' "$found"
 }
 
-# Prints "NAME|how many seeds|the first of them".
-measure() {
-  local own=$1 name=$2 failed
+# measure_rate DIRECTORY NAME SIM_ARGUMENT...
+# Prints "NAME|number of failing seeds|first failing seed".
+measure_rate() {
+  local dir=$1 name=$2 failed
   shift 2
-  timeout 600 "$own/sim" --seeds "1..$seeds_rate" --count-failures "$@" >"$own/rate.log" 2>&1
+  timeout 600 "$dir/sim" --seeds "1..$seeds_rate" --count-failures "$@" >"$dir/rate.log" 2>&1
   if [ $? -eq 124 ]; then
-    printf '%s|not within 600 s|-\n' "$name"
+    printf '%s|timed out after 600 s|-\n' "$name"
     return
   fi
-  failed=$(sed -n 's/^FAILED seed \([0-9]*\);.*/\1/p' "$own/rate.log" | sort -n)
+  failed=$(sed -n 's/^FAILED seed \([0-9]*\);.*/\1/p' "$dir/rate.log" | sort -n)
   printf '%s|%d|%s\n' "$name" "$(printf '%s' "$failed" | grep -c .)" \
     "$(printf '%s\n' "${failed:--}" | head -1)"
 }
 
-# Prints "seed what" of the first seed that fails, "-" for none. One that fails without the bug, too,
-# is a false alarm.
+# try_seeds DIRECTORY SEED_COUNT SIM_ARGUMENT...
+# Prints "SEED REASON" for the first failing seed, or "-" if there is none. Prints "FALSE ALARM" if that
+# seed also fails without the mutant.
 try_seeds() {
-  local own=$1 seeds=$2 exit_code seed what
+  local dir=$1 seeds=$2 exit_code seed reason
   shift 2
-  timeout 300 "$own/sim" --seeds "1..$seeds" "$@" >"$own/sim.log" 2>&1
+  timeout 300 "$dir/sim" --seeds "1..$seeds" "$@" >"$dir/sim.log" 2>&1
   exit_code=$?
   if [ $exit_code -eq 0 ] || [ $exit_code -eq 124 ]; then
     printf -- -
     return
   fi
-  seed=$(sed -n 's/^FAILED seed \([0-9]*\).*/\1/p' "$own/sim.log" | tail -1)
-  if [ -n "$seed" ] && ! timeout 120 "$sound/sim" --seed "$seed" "$@" >/dev/null 2>&1; then
-    printf 'FALSE ALARM: seed %s fails without the bug, too' "$seed"
+  seed=$(sed -n 's/^FAILED seed \([0-9]*\).*/\1/p' "$dir/sim.log" | tail -1)
+  if [ -n "$seed" ] && ! timeout 120 "$baseline/sim" --seed "$seed" "$@" >/dev/null 2>&1; then
+    printf 'FALSE ALARM: seed %s also fails without the mutant' "$seed"
     return
   fi
-  what=$(sed -n 's/^FAILED seed [0-9]*: \(.*\)/\1/p' "$own/sim.log" | head -1)
-  [ -n "$what" ] || what=$(sed -n 's/^graftd: broken invariant at [^:]*:[0-9]*: /broken invariant: /p' \
-    "$own/sim.log" | head -1)
-  printf '%s %s' "${seed:-?}" "${what:0:60}"
+  reason=$(sed -n 's/^FAILED seed [0-9]*: \(.*\)/\1/p' "$dir/sim.log" | head -1)
+  [ -n "$reason" ] || reason=$(sed -n 's/^graftd: broken invariant at [^:]*:[0-9]*: /broken invariant: /p' \
+    "$dir/sim.log" | head -1)
+  printf '%s %s' "${seed:-?}" "${reason:0:60}"
 }
 
-# The mutated object goes before the library with the real one.
-link() {
-  local own=$1 program=$2
+# link_program DIRECTORY PROGRAM OBJECT...
+# The mutated object file precedes the libraries, so the linker does not use the original one.
+link_program() {
+  local dir=$1 program=$2
   shift 2
-  "$cxx" -s "$own/mutated.o" "$@" "${libraries[@]}" -o "$own/$program" >>"$own/log" 2>&1
+  "$cxx" -s "$dir/mutated.o" "$@" "${libraries[@]}" -o "$dir/$program" >>"$dir/log" 2>&1
 }
 
-# Prints "NAME|by stories|by seeds|by vizor's checker".
-try() {
-  local mutant=$1 name file own vizor by_story=- by_seed=- how=(--seconds $seconds)
+# test_mutant MUTANT
+# Prints "NAME|scenarios that caught it|result of try_seeds|result of try_stream".
+test_mutant() {
+  local mutant=$1 name file dir vizor by_scenario=- by_seed=- sim_arguments=(--seconds "$seconds")
   name=$(basename "$mutant" .mutant)
   file=$(sed -n 's/^file //p' "$mutant")
   vizor=$(sed -n 's/^vizor //p' "$mutant")
-  own=$work_dir/$name
-  mkdir -p "$own"
-  local included=(-include "$work_dir/core.hpp") has_stories=yes
+  dir=$work_dir/$name
+  mkdir -p "$dir"
+  local pch_flags=(-include "$work_dir/core.hpp") run_scenarios=yes
   if [ "${file%%/*}" = store ]; then
-    how=(--storage real --seconds $seconds_store) included=() has_stories=
+    sim_arguments=(--storage real --seconds "$seconds_store") pch_flags=() run_scenarios=
   fi
-  [ "$seeds_rate" -eq 0 ] || has_stories=
-  if ! plant "$mutant" "$source_dir/$file" "$own/mutated.cpp" 2>"$own/log" ||
-    ! "$cxx" -std=c++20 -O1 -I "$source_dir" "${included[@]}" -c "$own/mutated.cpp" \
-      -o "$own/mutated.o" >>"$own/log" 2>&1 ||
-    ! { [ -z "$has_stories" ] || link "$own" stories "${story_objects[@]}"; }; then
-    printf '%s|NOT PLANTED|%s\n' "$name" "$(head -1 "$own/log")"
+  [ "$seeds_rate" -eq 0 ] || run_scenarios=
+  if ! apply_mutant "$mutant" "$source_dir/$file" "$dir/mutated.cpp" 2>"$dir/log" ||
+    ! "$cxx" -std=c++20 -O1 -I "$source_dir" "${pch_flags[@]}" -c "$dir/mutated.cpp" \
+      -o "$dir/mutated.o" >>"$dir/log" 2>&1 ||
+    ! { [ -z "$run_scenarios" ] || link_program "$dir" scenarios "${scenario_objects[@]}"; }; then
+    printf '%s|NOT BUILT|%s\n' "$name" "$(head -1 "$dir/log")"
     return
   fi
   local seeds=$seeds_max
-  if [ -n "$has_stories" ] &&
-    ! "$own/stories" --apart "$source_dir/test/scenarios" >"$own/story.log" 2>&1; then
-    by_story=$(sed -n 's/^FAILED .*\/\([^_/]*\)_[^/]*$/\1/p' "$own/story.log" |
+  if [ -n "$run_scenarios" ] &&
+    ! "$dir/scenarios" --apart "$source_dir/test/scenarios" >"$dir/scenarios.log" 2>&1; then
+    by_scenario=$(sed -n 's/^FAILED .*\/\([^_/]*\)_[^/]*$/\1/p' "$dir/scenarios.log" |
       sort -u | head -4 | paste -sd' ')
   fi
-  by_story=${by_story:--}
-  if [ "$by_story" != - ]; then
-    seeds=$seeds_beside
+  by_scenario=${by_scenario:--}
+  if [ "$by_scenario" != - ]; then
+    seeds=$seeds_after_scenario
     if [ "$seeds" -eq 0 ] && [ "$seeds_stream" -eq 0 ] && [ -z "$vizor" ]; then
-      printf '%s|%s|-|-\n' "$name" "$by_story"
+      printf '%s|%s|-|-\n' "$name" "$by_scenario"
       return
     fi
   fi
-  if ! link "$own" sim "${sim_objects[@]}"; then
-    printf '%s|NOT PLANTED|%s\n' "$name" "$(head -1 "$own/log")"
+  if ! link_program "$dir" sim "${sim_objects[@]}"; then
+    printf '%s|NOT BUILT|%s\n' "$name" "$(head -1 "$dir/log")"
     return
   fi
   if [ "$seeds_rate" -gt 0 ]; then
-    measure "$own" "$name" "${how[@]}"
+    measure_rate "$dir" "$name" "${sim_arguments[@]}"
     return
   fi
-  [ "$seeds" -eq 0 ] || by_seed=$(try_seeds "$own" "$seeds" "${how[@]}")
-  printf '%s|%s|%s|%s\n' "$name" "$by_story" "$by_seed" \
-    "$(try_stream "$own" "$vizor" "$(sed -n 's/^seed //p' "$mutant")" "${how[@]}")"
+  [ "$seeds" -eq 0 ] || by_seed=$(try_seeds "$dir" "$seeds" "${sim_arguments[@]}")
+  printf '%s|%s|%s|%s\n' "$name" "$by_scenario" "$by_seed" \
+    "$(try_stream "$dir" "$vizor" "$(sed -n 's/^seed //p' "$mutant")" "${sim_arguments[@]}")"
 }
 
 results=$work_dir/results
@@ -216,30 +234,31 @@ for mutant in "${mutants[@]}"; do
   while [ "$(jobs -rp | wc -l)" -ge "$jobs" ]; do
     wait -n
   done
-  try "$mutant" >>"$results" &
+  test_mutant "$mutant" >>"$results" &
 done
 wait
 
 if [ "$seeds_rate" -gt 0 ]; then
-  printf '| Planted bug | Seeds of %d that catch it | The first |\n' "$seeds_rate"
+  printf '| Mutant | Failing seeds out of %d | First failing seed |\n' "$seeds_rate"
   printf '|---|---|---|\n'
+  # shellcheck disable=SC2016 # The backquotes are Markdown.
   sort "$results" | sed 's/^\([^|]*\)|\([^|]*\)|\([^|]*\)$/| `\1` | \2 | \3 |/'
   exit 0
 fi
 
 survivors=0
-printf '%-34s %-20s %-28s %s\n' "planted bug" "caught by stories" "by vizor's checker" "by seed"
-while IFS='|' read -r name by_story by_seed by_stream; do
+printf '%-34s %-20s %-28s %s\n' "mutant" "caught by scenarios" "by vizor's checker" "by seed"
+while IFS='|' read -r name by_scenario by_seed by_stream; do
   verdict=
-  if [ "$by_story" = "NOT PLANTED" ] || [ "${by_seed%%:*}" = "FALSE ALARM" ] ||
-    { [ "$by_story" = - ] && [ "$by_seed" = - ]; }; then
+  if [ "$by_scenario" = "NOT BUILT" ] || [ "${by_seed%%:*}" = "FALSE ALARM" ] ||
+    { [ "$by_scenario" = - ] && [ "$by_seed" = - ]; }; then
     survivors=$((survivors + 1))
     verdict="  SURVIVED"
   elif [ "${by_stream%% *}" = NOT ]; then
     survivors=$((survivors + 1))
     verdict="  NOT SEEN BY VIZOR"
   fi
-  printf '%-34s %-20s %-28s %s%s\n' "$name" "$by_story" "${by_stream:--}" "$by_seed" "$verdict"
+  printf '%-34s %-20s %-28s %s%s\n' "$name" "$by_scenario" "${by_stream:--}" "$by_seed" "$verdict"
 done < <(sort "$results")
-printf '%d planted, %d survived\n' "$(wc -l <"$results")" "$survivors"
+printf '%d mutants, %d survived\n' "$(wc -l <"$results")" "$survivors"
 [ "$survivors" -eq 0 ]

@@ -1,26 +1,28 @@
 #!/bin/sh
-# The first process of a machine of machine.py: in new namespaces it puts a writable layer over a
-# root, makes there what systemd expects in a container (systemd.io/CONTAINER_INTERFACE) and becomes
-# systemd. Mounts and processes go when it is killed; --clean removes the rest.
+# Boots a test machine for machine.py. In new namespaces, mounts a writable overlay on ROOT, sets up
+# the environment that systemd expects in a container (systemd.io/CONTAINER_INTERFACE), and executes
+# systemd. Killing it removes all mounts and processes; --clean removes the cgroup and DIRECTORY.
 # Usage: boot.sh ROOT DIRECTORY NAME | boot.sh --clean DIRECTORY
 set -eu
 
-# in_groups COMMAND...: where all control groups are seen; ours is called like the directory.
-in_groups() {
+# in_cgroup_root COMMAND...: runs COMMAND in the root of the cgroup hierarchy. The machine's cgroup has
+# the base name of DIRECTORY.
+in_cgroup_root() {
+  # shellcheck disable=SC2016 # The inner shell expands the parameters.
   unshare --mount sh -euc 'mount -t cgroup2 cgroup2 "$0" && cd "$0" && "$@"' "$directory" "$@"
 }
 
 if [ "$1" = --clean ]; then
   directory=$2
-  group=$(basename "$directory")
-  in_groups sh -c "[ ! -d $group ] || find $group -depth -type d -exec rmdir {} +"
+  cgroup=$(basename "$directory")
+  in_cgroup_root sh -c "[ ! -d $cgroup ] || find $cgroup -depth -type d -exec rmdir {} +"
   rmdir "$directory"
   exit
 fi
 
 root=$1 directory=$2 name=$3
 if [ $$ != 1 ]; then
-  in_groups sh -c "mkdir $(basename "$directory") && echo $$ >$(basename "$directory")/cgroup.procs"
+  in_cgroup_root sh -c "mkdir $(basename "$directory") && echo $$ >$(basename "$directory")/cgroup.procs"
   exec unshare --mount --uts --ipc --net --pid --cgroup --fork --kill-child "$0" "$@"
 fi
 
@@ -30,7 +32,7 @@ mkdir "$directory/upper" "$directory/work" "$directory/root"
 mount -t overlay machine -o "lowerdir=$root,upperdir=$directory/upper,workdir=$directory/work" \
   "$directory/root"
 cd "$directory/root"
-# Read-only is what belongs to the machine below: its settings and its devices.
+# /proc/sys and /sys control the host's kernel and devices, so they are read-only.
 mount -t proc proc proc
 mount --bind proc/sys proc/sys
 mount -o remount,bind,ro proc/sys

@@ -1,5 +1,5 @@
-# Stories in text: one rule of Raft each. `graftd_scenarios --rewrite test/scenarios` puts what
-# happens now into the files; commit that only when you can explain each line.
+# Scenarios are scripted tests, each of one Raft rule. `graftd_scenarios --rewrite test/scenarios`
+# replaces their expected output with the actual output; review every changed line before you commit.
 set(sources commands.cpp main.cpp script.cpp scenario_cluster.cpp)
 graftd_unity(sources graftd_scenarios)
 add_executable(graftd_scenarios ${sources})

@@ -27,7 +27,7 @@ set_target_properties(graftd_timeline_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${
 add_executable(graftd_sim main.cpp)
 target_link_libraries(graftd_sim PRIVATE graftd_settings graftd_sim_storage CLI11::CLI11)
 set_target_properties(graftd_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-# Where it is installed: runs are a quarter shorter with it, and the same otherwise.
+# tcmalloc, if installed, makes the simulator 25% faster and does not affect its results.
 find_library(GRAFTD_TCMALLOC NAMES tcmalloc_minimal libtcmalloc_minimal.so.4)
 if(GRAFTD_TCMALLOC AND NOT GRAFTD_SANITIZE)
   target_link_libraries(graftd_sim PRIVATE ${GRAFTD_TCMALLOC})

@@ -1,14 +1,15 @@
-# Three nodes in three network namespaces on one bridge, and what the tests ask of them. Sourced by
-# guest.sh, in busybox's shell.
+# shellcheck shell=dash
+# Helpers for guest.sh, which sources this file in busybox's shell. They run three nodes, numbered 0
+# to 2, in separate network namespaces that are connected by a bridge.
 
-# Inside of functions busybox prefers its own applets to PATH.
+# Use iproute2. busybox's shell would prefer its own applets to the programs in PATH.
 ip() { /usr/sbin/ip "$@"; }
 tc() { /usr/sbin/tc "$@"; }
 
 address() { echo "192.168.0.1$1"; }
 endpoints=192.168.0.10:11000,192.168.0.11:11000,192.168.0.12:11000
 
-# on N COMMAND...: in the namespace of node N.
+# on N COMMAND...: runs COMMAND in the network namespace of node N.
 on() {
   local n=$1
   shift
@@ -38,23 +39,23 @@ make_network() {
   echo 127.0.0.1 localhost >>/etc/hosts
 }
 
-# Timers twice as long as usual: one emulated core carries all of it.
+# start_node N. The timeouts are twice the defaults, because all nodes share one emulated core.
 start_node() {
   local n=$1 join=
   [ "$n" = 0 ] || join='-join 192.168.0.10:11000'
-  # shellcheck disable=SC2086
+  # shellcheck disable=SC2086 # $join is a flag and its value, or nothing.
   on "$n" graftd node -id "node$n" -election-timeout 1s -heartbeat 200ms -trace off $join \
     -insecure "/run/data$n" >"/run/node$n.out" 2>"/run/node$n.err" &
 }
 
-client() { graftd client -endpoints "$endpoints" -timeout "${patience:-4s}" "$@"; }
-client_of() {
+client() { graftd client -endpoints "$endpoints" -timeout "${client_timeout:-4s}" "$@"; }
+client_at() {
   local n=$1
   shift
-  graftd client -endpoints "$(address "$n"):11000" -timeout "${patience:-4s}" "$@"
+  graftd client -endpoints "$(address "$n"):11000" -timeout "${client_timeout:-4s}" "$@"
 }
 
-# eventually SECONDS COMMAND...: asks again and again; fails when it is in vain.
+# eventually SECONDS COMMAND...: retries COMMAND until it succeeds. Fails after SECONDS.
 eventually() {
   local end=$(($(date +%s) + $1))
   shift
@@ -64,18 +65,19 @@ eventually() {
   done
 }
 
-# What node N says of itself: role, leader, commit_index, applied_index ...
-field_of() {
+# status_field N FIELD: prints a field of node N's /v1/status, such as role or commit_index.
+status_field() {
   curl -sS -m 2 "http://$(address "$1"):11000/v1/status" 2>/dev/null |
     tr ',{}' '\n' | sed -n "s/^\"$2\":\"\\{0,1\\}\\([^\"]*\\)\"\\{0,1\\}\$/\\1/p" | head -n 1
 }
-is_leader() { [ "$(field_of "$1" role)" = leader ]; }
-is_no_leader() {
+is_leader() { [ "$(status_field "$1" role)" = leader ]; }
+is_not_leader() {
   local role
-  role=$(field_of "$1" role)
+  role=$(status_field "$1" role)
   [ -n "$role" ] && [ "$role" != leader ]
 }
-# The number of the node that leads, as the others see it.
+# leader [NODES]: prints the number of the first of NODES (default: all) that reports itself as leader.
+# Fails if there is none.
 leader() {
   local n
   for n in ${1:-0 1 2}; do
@@ -86,29 +88,30 @@ leader() {
   done
   return 1
 }
-others() {
+# other_nodes N: prints the numbers of the two other nodes.
+other_nodes() {
   local n
   for n in 0 1 2; do [ "$n" = "$1" ] || printf '%s ' "$n"; done
 }
-one_leads() { leader "$1"; }
-three_voters() { [ "$(client -o json members | tr '{' '\n' | grep -c '"role":"voter"')" = 3 ]; }
+has_leader() { leader "$1"; }
+has_three_voters() { [ "$(client -o json members | tr '{' '\n' | grep -c '"role":"voter"')" = 3 ]; }
 
 start_cluster() {
   start_node 0
-  eventually 20 client_of 0 leader || return 1
+  eventually 20 client_at 0 leader || return 1
   start_node 1
   start_node 2
-  eventually 30 three_voters
+  eventually 30 has_three_voters
 }
 
 acknowledged=/run/acknowledged
 written=0
-# Writes through the given nodes; only what is acknowledged is remembered.
-write_some() {
-  local through=$1 i
+# write_keys ENDPOINTS: writes three new keys and records each write that is acknowledged.
+write_keys() {
+  local targets=$1 i
   for i in 1 2 3; do
     written=$((written + 1))
-    if graftd client -endpoints "$through" -timeout 6s put "key$written" "value$written" \
+    if graftd client -endpoints "$targets" -timeout 6s put "key$written" "value$written" \
       >/dev/null 2>&1; then
       echo "$written" >>"$acknowledged"
     else
@@ -117,53 +120,57 @@ write_some() {
   done
 }
 
-levelled() {
+all_caught_up() {
   local commit
-  commit=$(field_of 0 commit_index)
-  [ -n "$commit" ] && [ "$(field_of 0 applied_index)" = "$commit" ] &&
-    [ "$(field_of 1 applied_index)" = "$commit" ] && [ "$(field_of 2 applied_index)" = "$commit" ]
+  commit=$(status_field 0 commit_index)
+  [ -n "$commit" ] && [ "$(status_field 0 applied_index)" = "$commit" ] &&
+    [ "$(status_field 1 applied_index)" = "$commit" ] && [ "$(status_field 2 applied_index)" = "$commit" ]
 }
-# After healing: one leads, all have the same, and what was acknowledged is there, on each node.
-healed() {
+# Checks that the cluster has recovered: it has a leader and accepts writes, all nodes have applied
+# the same index, and each node has the last 12 acknowledged writes.
+check_recovered() {
   local n i keys expected=
-  eventually 20 one_leads || complain 'nobody leads after healing' || return 1
-  eventually 20 write_some "$endpoints" || complain 'no write after healing' || return 1
-  eventually 20 levelled || complain 'the logs do not become level' || return 1
+  eventually 20 has_leader || fail 'no leader after the fault was cleared' || return 1
+  eventually 20 write_keys "$endpoints" || fail 'writes fail after the fault was cleared' || return 1
+  eventually 20 all_caught_up || fail 'the nodes did not reach the same applied index' || return 1
   keys=$(tail -n 12 "$acknowledged")
   for i in $keys; do expected="$expected{\"key$i\":\"value$i\"}"; done
   for n in 0 1 2; do
-    # shellcheck disable=SC2046
+    # shellcheck disable=SC2046 # Each URL is a separate argument.
     [ "$(curl -sS -m 5 $(for i in $keys; do
       echo "http://$(address "$n"):11000/key/key$i?level=local"
     done) | tr -d '\n')" = "$expected" ] ||
-      complain "node$n lost something that was acknowledged" || return 1
+      fail "node$n lost an acknowledged write" || return 1
   done
 }
 
-# Round trip from node N to node M in microseconds; nothing when there is no answer in time.
+# round_trip_us N M [TIMEOUT_S]: prints the ping time from node N to node M in microseconds, or nothing
+# after a timeout.
 round_trip_us() {
   on "$1" ping -c 1 -W "${3:-3}" "$(address "$2")" 2>/dev/null |
     sed -n 's/.*time=\([0-9]*\)\.\([0-9][0-9][0-9]\) ms.*/\1\2/p' | sed 's/^0*\([0-9]\)/\1/'
 }
-# The best of three: what the emulated core was busy with is not the network's delay.
-best_us() {
-  local best= one i
+# min_round_trip_us N M: prints the shortest of three pings, or "none". Taking the minimum excludes
+# delays that a busy emulated core causes.
+min_round_trip_us() {
+  local best='' sample i
   for i in 1 2 3; do
-    one=$(round_trip_us "$@")
-    [ -n "$one" ] || continue
-    [ -n "$best" ] && [ "$best" -le "$one" ] || best=$one
+    sample=$(round_trip_us "$@")
+    [ -n "$sample" ] || continue
+    [ -n "$best" ] && [ "$best" -le "$sample" ] || best=$sample
   done
   echo "${best:-none}"
 }
-# between FROM WHAT TO
+# between MIN VALUE MAX: succeeds if VALUE is a number in that range.
 between() {
   case $2 in '' | none) return 1 ;; esac
   [ "$1" -le "$2" ] && [ "$2" -le "$3" ]
 }
 
-queues() { on "$1" tc qdisc show; }
+qdiscs() { on "$1" tc qdisc show; }
 
-complain() {
+# fail MESSAGE: prints MESSAGE and returns 1.
+fail() {
   echo "  $*"
   return 1
 }

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
-# Faults in a real kernel: boots Debian's cloud kernel under qemu without hardware help, and runs
-# test/vm/guest.sh in it with three nodes in network namespaces. Needs no privilege; the guest has no
-# network. Ends with "vm: N passed, N failed"; where it cannot run it says so loudly and ends with 77.
-# Usage: test/vm/run.sh [--graftd PATH] [--keep] [TEST...]    TEST: the name of a function in guest.sh
+# Tests graftd chaos against a real kernel: boots Debian's cloud kernel in qemu, without hardware
+# acceleration, and runs guest.sh in it. Needs no privileges, and the guest has no network access.
+# Usage: test/vm/run.sh [--graftd PATH] [--keep] [TEST...]
+#   --keep   keep the temporary directory with the logs
+#   TEST     the name of a test function in guest.sh (default: all)
+# Prints "vm: N passed, N failed". Exits with 77 if this machine cannot run the VM.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 repository=$(cd "$here/../.." && pwd)
@@ -14,7 +16,7 @@ while [ $# -gt 0 ]; do
   case "$1" in
     --graftd) graftd=${2:?"--graftd needs a path"} && shift ;;
     --keep) keep=true ;;
-    -*) echo "vm: there is no option $1; there are --graftd and --keep" >&2 && exit 2 ;;
+    -*) echo "vm: unknown option $1; the options are --graftd and --keep" >&2 && exit 2 ;;
     *) tests+=("$1") ;;
   esac
   shift
@@ -24,12 +26,12 @@ fail() {
   echo "vm: $*" >&2
   exit 1
 }
-# What this machine lacks is no failure; 77 tells scripts/test.sh.
+# Exit code 77 makes scripts/test.sh count the suite as skipped.
 skip() {
   echo "vm: SKIPPED, NOTHING WAS TESTED: $*"
   exit 77
 }
-[ -x "$graftd" ] || fail "there is no program $graftd: build it, or say where with --graftd"
+[ -x "$graftd" ] || fail "$graftd is not an executable file; build it, or pass its path with --graftd"
 for tool in qemu-system-x86_64 busybox cpio dpkg-deb apt-get setpriv curl tc nft ip; do
   PATH=$PATH:/usr/sbin:/sbin command -v "$tool" >/dev/null ||
     skip "$tool is missing; scripts/install-deps.sh machines installs it"
@@ -37,17 +39,17 @@ done
 PATH=$PATH:/usr/sbin:/sbin
 work=$(mktemp -d)
 clean_up() {
-  if $keep; then echo "vm: everything is kept in $work"; else rm -rf "$work"; fi
+  if $keep; then echo "vm: the temporary files are in $work"; else rm -rf "$work"; fi
 }
 trap clean_up EXIT
 
-# The kernel is unpacked, never installed: no boot loader and no hooks of this machine are touched.
+# Unpacks the kernel package instead of installing it, which would change the host's boot loader.
 fetch_kernel() {
   local package
   package=$(apt-cache depends linux-image-cloud-amd64 2>/dev/null |
     awk '/Depends: linux-image-6/{print $2; exit}')
   if [ -z "$package" ]; then
-    skip 'apt knows no linux-image-cloud-amd64; run apt-get update (this needs Debian for amd64)'
+    skip 'apt cannot find linux-image-cloud-amd64; run apt-get update (this needs Debian for amd64)'
   fi
   [ "$(cat "$cache/kernel.name" 2>/dev/null)" != "$package" ] || return 0
   rm -rf "$cache"
@@ -58,7 +60,7 @@ fetch_kernel() {
   echo "$package" >"$cache/kernel.name"
 }
 
-# copy_program ROOT PROGRAM...: with the libraries it needs.
+# copy_program ROOT PROGRAM...: copies the programs and their shared libraries into ROOT.
 copy_program() {
   local root=$1 program library
   shift
@@ -73,7 +75,7 @@ copy_program() {
 
 pack() { (cd "$1" && find . | cpio -o -H newc --quiet | gzip -1) >"$2"; }
 
-# Everything but graftd; made once a kernel.
+# Builds the part of the initramfs that does not depend on graftd. It is cached per kernel version.
 make_base() {
   [ ! -s "$cache/base.cpio.gz" ] || return 0
   local root=$work/base version applet
@@ -82,10 +84,10 @@ make_base() {
     "$root/usr/lib/x86_64-linux-gnu/tc" "$root/lib/modules/$version" "$root/var/run"
   cp "$(command -v busybox)" "$root/bin/busybox"
   for applet in $(busybox --list); do
-    # A link of the name busybox to itself would be a loop; ip and tc come from iproute2.
+    # Skip busybox itself, and the applets that are replaced by the full programs below.
     case $applet in busybox | ip | tc | setpriv) ;; *) ln -sf /bin/busybox "$root/bin/$applet" ;; esac
   done
-  ln -sf /bin/busybox "$root/sbin/modprobe" # the kernel calls it by this name
+  ln -sf /bin/busybox "$root/sbin/modprobe" # The kernel loads modules through this path.
   copy_program "$root" tc nft ip setpriv curl
   cp -L /lib64/ld-linux-x86-64.so.2 "$root/lib64/"
   cp /usr/lib/x86_64-linux-gnu/tc/*.dist "$root/usr/lib/x86_64-linux-gnu/tc/" 2>/dev/null ||
@@ -114,25 +116,25 @@ make_application() {
 fetch_kernel
 make_base
 make_application
-# The kernel unpacks archives one after the other.
+# The kernel accepts concatenated archives as one initramfs.
 cat "$cache/base.cpio.gz" "$work/application.cpio.gz" >"$work/initrd"
-# "kvm" would be faster, but where /dev/kvm exists and does not work it hangs. Emulated code is kept
-# by its address: with addresses that change at each start of a program, and with jumps made safe
-# against speculation, everything takes twice as long.
-ended=0
+# KVM would be faster, but qemu hangs on machines where /dev/kvm exists and does not work. qemu caches
+# translated code by address, so address randomization is disabled. With randomization and speculation
+# mitigations, the tests take twice as long.
+qemu_status=0
 timeout 600 qemu-system-x86_64 -accel tcg -cpu max -m 768 -smp 1 -nodefaults -display none \
   -monitor none -no-reboot -kernel "$cache"/kernel/boot/vmlinuz-* -initrd "$work/initrd" \
   -append "console=ttyS0 quiet panic=-1 norandmaps mitigations=off" -serial "file:$work/console.log" \
-  -serial "file:$work/result.log" 2>"$work/qemu.log" || ended=$?
+  -serial "file:$work/result.log" 2>"$work/qemu.log" || qemu_status=$?
 cat "$work/qemu.log"
-# 124: it ran, for too long.
-if [ "$ended" -ne 0 ] && [ "$ended" -ne 124 ] && [ ! -s "$work/result.log" ]; then
-  skip "qemu cannot run here (it ended with $ended)"
+# Exit code 124 means that qemu ran but timed out.
+if [ "$qemu_status" -ne 0 ] && [ "$qemu_status" -ne 124 ] && [ ! -s "$work/result.log" ]; then
+  skip "qemu cannot run here (exit code $qemu_status)"
 fi
 tr -d '\r' <"$work/result.log"
 if ! grep -q '^RESULT rc=0' "$work/result.log"; then
-  [ "$ended" -ne 124 ] || echo 'vm: it was stopped after 600 s'
-  echo '--- the console of the machine ---'
+  [ "$qemu_status" -ne 124 ] || echo 'vm: timed out after 600 s'
+  echo '--- console output of the VM ---'
   tail -n 60 "$work/console.log"
   exit 1
 fi
