@@ -1,4 +1,4 @@
-#include "viz/server/route_table.hpp"
+#include "viz/server/routes.hpp"
 #include "viz/server/state.hpp"
 
 #include <sstream>

@@ -70,7 +70,7 @@ struct VizorServer::State : std::enable_shared_from_this<State> {
   Visitor visitor_at(const WebSocket& socket) const;
   void dismiss_pages();
 
-  // ---- requests (route_table.cpp, routes.cpp) ----
+  // ---- requests (routes.cpp) ----
   void handle(HttpRequest request, HttpRespond respond);
   HttpResponse status() const;
   HttpResponse checks() const;

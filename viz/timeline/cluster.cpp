@@ -1,6 +1,7 @@
 #include "viz/timeline/cluster.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 namespace graftd::viz::story {
@@ -43,6 +44,14 @@ void put(std::set<std::string>& faults, const Fault& fault, std::size_t most) {
     faults.insert(fault.id);
   }
 }
+
+bool stands_still(const Member& member) {
+  return !member.paused_by.empty() || member.still_us != 0;
+}
+
+// A leader that stood still does not know at once that another one leads.
+constexpr std::int64_t learns_in_us = 500'000;
+constexpr std::int64_t node_learns_in_us = 100'000;  // it looks for a majority at once
 
 }  // namespace
 
@@ -389,6 +398,176 @@ void Cluster::pass(std::int64_t now_us) {
       member.isolated = true;
     }
   }
+}
+
+// ---- Availability, leadership and quorum ----
+
+// It leads a term that is over, and has not heard of it.
+bool Cluster::is_deposed(const Member& member) const {
+  return member.role == MemberState::Is::leads && reign_ && member.term < reign_->term;
+}
+
+bool Cluster::is_away(const Member& member) const {
+  const bool needs_others = !member.votes || voters() > 1;
+  return member.belongs && member.seen &&
+         (member.down || member.silent || member.isolated || is_deposed(member) ||
+          (!member.cut_by.empty() && needs_others) || !member.paused_by.empty() ||
+          member.still_us != 0 || is_unheard(member));
+}
+
+bool Cluster::is_heard(const Member& member) {
+  return member.belongs && member.speaks && !member.down && !member.silent;
+}
+
+std::size_t Cluster::heard() const {
+  return static_cast<std::size_t>(std::count_if(members_.begin(), members_.end(), is_heard));
+}
+
+bool Cluster::is_led() const {
+  const Member* leader = reign_ ? find(reign_->leader) : nullptr;
+  return leader != nullptr && leader->belongs && !is_away(*leader) && !is_missed(*leader) &&
+         (!leader->speaks ||
+          (leader->role == MemberState::Is::leads && leader->term == reign_->term));
+}
+
+std::size_t Cluster::voters() const {
+  return static_cast<std::size_t>(std::count_if(
+      members_.begin(), members_.end(), [](auto& it) { return it.belongs && it.votes; }));
+}
+
+std::vector<std::string> Cluster::voter_names() const {
+  std::vector<std::string> names;
+  for (const Member& member : members_) {
+    if (member.belongs && member.votes) {
+      names.push_back(member.name);
+    }
+  }
+  return names;
+}
+
+Missed Cluster::voters_missing() const {
+  Missed missed;
+  for (const Member& member : members_) {
+    if (member.votes && is_away(member) && is_vouched(member)) {
+      missed.names.push_back(member.name);
+      missed.all_down = missed.all_down && member.down;
+      missed.all_cut_off = missed.all_cut_off && !member.cut_by.empty();
+      missed.all_still = missed.all_still && !member.down && stands_still(member);
+    }
+  }
+  return missed;
+}
+
+// Logs that begin in the middle may not say how many there are: then one who is there may be
+// enough.
+bool Cluster::has_majority() const {
+  const std::size_t there = voters() - voters_missing().names.size();
+  const bool may_be_more = inferred_ && told_voters_.empty() && !has_beginning_;
+  return there > (may_be_more ? 0 : voters() / 2);
+}
+
+MemberState Cluster::state_of(const Member& member) const {
+  MemberState state{.is = member.role,
+                    .term = member.term,
+                    .cut_off = member.isolated || is_deposed(member) || !member.cut_by.empty() ||
+                               is_unheard(member),
+                    .stands_still = stands_still(member)};
+  if (!member.belongs) {
+    return {.is = MemberState::Is::absent};
+  }
+  if (member.down || member.silent) {
+    return {.is = MemberState::Is::down, .term = member.term};
+  }
+  if (!member.seen) {
+    state.is = MemberState::Is::absent;
+  }
+  return state;
+}
+
+States Cluster::states() const {
+  States states;
+  for (const Member& member : members_) {
+    states.push_back(state_of(member));
+  }
+  return states;
+}
+
+// ---- Members that are silent or whose logs are missing ----
+
+bool Cluster::can_tell(const Member& member) const {
+  return member.speaks && member.belongs && !member.down && member.still_us == 0;
+}
+
+// All others that can tell have lost the connection with it, and not with most of those that ran.
+bool Cluster::is_unheard(const Member& member) const {
+  if (!inferred_ || member.unreached_by.empty()) {
+    return false;
+  }
+  bool any = false;
+  for (const Member& other : members_) {
+    if (other.name == member.name || !can_tell(other)) {
+      continue;
+    }
+    const auto lost = member.unreached_by.find(other.name);
+    if (lost == member.unreached_by.end() || !lost->second.had ||
+        lost->second.how != Connection::Loss::silence) {
+      return false;
+    }
+    const auto misses = static_cast<std::size_t>(
+        std::count_if(members_.begin(), members_.end(), [&](const Member& it) {
+          return it.belongs && it.still_us == 0 && it.unreached_by.contains(other.name);
+        }));
+    // One that has lost its leader as well may be cut off itself.
+    any = any || (misses <= std::max<std::size_t>(1, (voters() - 1) / 2) &&
+                  (is_witnessed() || !other.follows.empty()));
+  }
+  return any;
+}
+
+// Of a leader without a log only the others know that it leads.
+bool Cluster::is_missed(const Member& leader) const {
+  if (!inferred_ || leader.speaks) {
+    return false;
+  }
+  bool any = false;
+  for (const Member& member : members_) {
+    if (can_tell(member) && member.follows == leader.name) {
+      return false;
+    }
+    // Who is in a later term does not hear it any more, unless it has only begun.
+    any = any || (can_tell(member) &&
+                  (member.lost_leader || (member.has_followed && member.term > leader.term)));
+  }
+  return any;
+}
+
+// A member without a log is only known to be away while somebody can tell it.
+bool Cluster::is_vouched(const Member& member) const {
+  return !inferred_ || member.speaks ||
+         std::any_of(members_.begin(), members_.end(), [&](const Member& other) {
+           return can_tell(other) && member.unreached_by.contains(other.name);
+         });
+}
+
+bool Cluster::is_witnessed() const {
+  const auto tell = static_cast<std::size_t>(std::count_if(
+      members_.begin(), members_.end(), [](auto& it) { return it.belongs && it.speaks; }));
+  return !inferred_ || tell > voters() / 2;
+}
+
+std::int64_t Cluster::goes_on_us(const Member& member) const {
+  const bool leads = reign_ && reign_->leader == member.name;
+  return member.still_us + (!leads ? 0 : inferred_ ? learns_in_us : node_learns_in_us);
+}
+
+std::optional<std::int64_t> Cluster::due_us() const {
+  std::optional<std::int64_t> due;
+  for (const Member& member : members_) {
+    if (member.still_us != 0) {
+      due = std::min(due.value_or(goes_on_us(member)), goes_on_us(member));
+    }
+  }
+  return due;
 }
 
 }  // namespace graftd::viz::story

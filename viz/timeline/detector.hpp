@@ -16,7 +16,7 @@ namespace graftd::viz::story {
 // whoever wants to know what the last signs come to goes on with a copy.
 //
 // It tells of one cluster: of the one that most servers speak in, where some have founded another,
-// or all began anew with nothing (runs.cpp).
+// or all began anew with nothing.
 class Chronicle {
  public:
   explicit Chronicle(std::size_t members_max) : cluster_(members_max) {}

@@ -4,7 +4,7 @@
 #include "net/password_hash.hpp"
 #include "test/viz/notice_text.hpp"
 #include "test/viz/server/fixture.hpp"
-#include "viz/server/route_table.hpp"
+#include "viz/server/routes.hpp"
 
 #include <doctest/doctest.h>
 
