@@ -1,6 +1,6 @@
 #include "viz/explain/etcd.hpp"
 
-#include "viz/logformat/scanner.hpp"
+#include "viz/scanner.hpp"
 
 #include <algorithm>
 #include <array>

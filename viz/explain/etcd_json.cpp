@@ -1,5 +1,5 @@
 #include "viz/explain/etcd.hpp"
-#include "viz/logformat/scanner.hpp"
+#include "viz/scanner.hpp"
 
 #include <string>
 #include <string_view>

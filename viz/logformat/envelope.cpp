@@ -3,7 +3,7 @@
 #include "viz/ingest/document.hpp"
 #include "viz/json_value.hpp"
 #include "viz/logformat/format_detection.hpp"
-#include "viz/logformat/scanner.hpp"
+#include "viz/scanner.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 

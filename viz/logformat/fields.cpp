@@ -1,7 +1,7 @@
 #include "viz/logformat/fields.hpp"
 
 #include "viz/json_value.hpp"
-#include "viz/logformat/scanner.hpp"
+#include "viz/scanner.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 

@@ -1,7 +1,7 @@
 #include "viz/logformat/format_detection.hpp"
 
 #include "core/ascii.hpp"
-#include "viz/logformat/scanner.hpp"
+#include "viz/scanner.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "viz/logformat/scanner.hpp"
+#include "viz/scanner.hpp"
 
 #include <algorithm>
 #include <charconv>
