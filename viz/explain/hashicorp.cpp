@@ -1,17 +1,18 @@
 #include "viz/explain/hashicorp.hpp"
 
+#include "viz/ingest/hashicorp_format.hpp"
 #include "viz/scanner.hpp"
 
 #include <algorithm>
 #include <array>
 #include <string>
-#include <unordered_map>
 #include <utility>
 
 namespace graftd::viz::foreign {
 
 namespace {
 
+using Message = HashicorpMessage;
 using Refusal = story::VoteAnswered::Refusal;
 using Role = story::Role;
 
@@ -46,22 +47,26 @@ Key named(std::string_view name, Names& names) {
   return key;
 }
 
-// "[{Suffrage:Voter ID:node0 Address:127.0.0.1:12000} {...}]"
-std::vector<Key> servers_in(std::string_view list, bool voters_only, Names& names) {
-  std::vector<Key> servers;
-  for (std::size_t end = list.find('}'); end != std::string_view::npos; end = list.find('}')) {
-    const std::string_view one = list.substr(0, end + 1);
-    const Key server = server_in(one.substr(std::min(one.find('{'), one.size())), names);
-    if (server != 0 && (!voters_only || one.find("onvoter") == std::string_view::npos)) {
-      servers.push_back(server);
-    }
-    list.remove_prefix(end + 1);
-  }
-  return servers;
+// Returns the key of `server`, or 0 if it has none, and records that its ID and its address belong
+// to one member.
+Key register_server(const HashicorpServer& server, Names& names) {
+  const Key id = key_of(Names::Kind::id, server.id, names);
+  const Key address = key_of(Names::Kind::address, server.address, names);
+  names.same(id, address);
+  return id == 0 ? address : id;
+}
+
+Key server_in(std::string_view text, Names& names) {
+  return register_server(parse_hashicorp_server(text), names);
 }
 
 void add_voters(std::string_view list, Names& names, Told& told) {
-  const std::vector<Key> voters = servers_in(list, true, names);
+  std::vector<Key> voters;
+  for (const HashicorpServer& server : parse_hashicorp_servers(list)) {
+    if (const Key key = register_server(server, names); key != 0 && server.voter) {
+      voters.push_back(key);
+    }
+  }
   if (!voters.empty()) {
     told.add(What::voters).text = text_of_keys(voters);
   }
@@ -255,46 +260,60 @@ void read_end(Fields&, Names&, Told& told) {
 
 using Read = void (*)(Fields&, Names&, Told&);
 
-const std::unordered_map<std::string_view, Read>& readers() {
-  static const std::unordered_map<std::string_view, Read> all = {
-      {"initial configuration", read_initial},
-      {"entering follower state", read_follower},
-      {"entering candidate state", read_candidate},
-      {"entering leader state", read_leader},
-      {"heartbeat timeout reached, starting election", read_timeout},
-      {"vote granted", read_vote},
-      {"failed to contact", read_silence},
-      {"failed to contact quorum of nodes, stepping down",
-       [](Fields&, Names&, Told& told) { told.add(What::no_majority); }},
-      {"failed to heartbeat to", read_failure},
-      {"failed to appendEntries to", read_failure},
-      {"failed to make requestVote RPC", read_failure},
-      {"pipelining replication", read_pipeline},
-      {"added peer, starting replication", read_peer},
-      {"peer has newer term, stopping replication", read_newer_term},
-      {"rejecting vote request since we have a leader", read_has_leader},
-      {"rejecting vote request since our last index is greater", read_index_behind},
-      {"rejecting vote request since our last term is greater", read_term_behind},
-      {"updating configuration", read_configuration},
-      {"clearing log suffix", read_cut_log},
-      {"Installed remote snapshot", [](Fields&, Names&, Told& told) { told.add(What::caught_up); }},
-      {"New leader elected", read_new_leader},
-      {"Adding LAN server", read_server},
-      {"adding server", read_server},
-      {"Caught signal", read_signal},
-      {"caught signal", read_signal},
-      {"shutting down server", read_end},
-      {"exited successfully", read_end},
-      // The last word of Vault, also when it was asked to end: it takes no part from then on.
-      {"vault is sealed", read_end},
-  };
-  return all;
-}
-
-// Whoever passes lines on may have put blanks between name and value.
-std::string_view json_text(std::string_view object, std::string_view name) {
-  const std::size_t at = object.find(name);
-  return at == std::string_view::npos ? "" : between(object.substr(at + name.size()), "\"", "\"");
+// Returns the function that extracts the facts of `message`, or null if the message has none.
+Read reader_for(Message message) {
+  switch (message) {
+    case Message::initial_configuration:
+      return read_initial;
+    case Message::entering_follower:
+      return read_follower;
+    case Message::entering_candidate:
+      return read_candidate;
+    case Message::entering_leader:
+      return read_leader;
+    case Message::heartbeat_timeout:
+      return read_timeout;
+    case Message::vote_granted:
+      return read_vote;
+    case Message::contact_failed:
+      return read_silence;
+    case Message::quorum_lost:
+      return [](Fields&, Names&, Told& told) { told.add(What::no_majority); };
+    case Message::heartbeat_failed:
+    case Message::append_entries_failed:
+    case Message::request_vote_failed:
+      return read_failure;
+    case Message::pipelining:
+      return read_pipeline;
+    case Message::replication_started:
+      return read_peer;
+    case Message::peer_has_newer_term:
+      return read_newer_term;
+    case Message::vote_rejected_has_leader:
+      return read_has_leader;
+    case Message::vote_rejected_last_index:
+      return read_index_behind;
+    case Message::vote_rejected_last_term:
+      return read_term_behind;
+    case Message::updating_configuration:
+      return read_configuration;
+    case Message::clearing_log_suffix:
+      return read_cut_log;
+    case Message::snapshot_installed:
+      return [](Fields&, Names&, Told& told) { told.add(What::caught_up); };
+    case Message::new_leader_elected:
+      return read_new_leader;
+    case Message::adding_server:
+      return read_server;
+    case Message::caught_signal:
+      return read_signal;
+    case Message::shutting_down:
+    case Message::exited:
+    case Message::vault_sealed:  // Vault's last line; a sealed server no longer takes part.
+      return read_end;
+    default:
+      return nullptr;
+  }
 }
 
 std::string_view program_of(std::string_view module) {
@@ -311,7 +330,7 @@ std::string_view program_of(std::string_view module) {
 struct Prose {
   std::string_view begin;
   std::string_view then;  // ends the first field; empty: it goes on to the end
-  std::string_view message;
+  Message message;
   std::string_view first;
   std::string_view second;
 };
@@ -319,88 +338,83 @@ struct Prose {
 constexpr std::array<Prose, 27> sentences = {{
     {"Heartbeat timeout from \"",
      "\" reached, starting election",
-     "heartbeat timeout reached, starting election",
+     Message::heartbeat_timeout,
      "last-leader",
      {}},
-    {"Heartbeat timeout reached", {}, "heartbeat timeout reached, starting election", {}, {}},
-    {"Election timeout reached, restarting",
-     {},
-     "Election timeout reached, restarting election",
-     {},
-     {}},
-    {"Election won. Tally: ", {}, "election won", "tally", {}},
-    {"Vote granted from ", " in term ", "vote granted", "from", "term"},
-    {"Vote granted from ", ". Tally: ", "vote granted", "from", "tally"},
-    {"Failed to contact quorum", {}, "failed to contact quorum of nodes, stepping down", {}, {}},
-    {"Failed to contact ", " in ", "failed to contact", "server-id", "time"},
-    {"Failed to heartbeat to ", ": ", "failed to heartbeat to", "peer", "error"},
-    {"Failed to AppendEntries to {", "}: ", "failed to appendEntries to", "peer", "error"},
-    {"Failed to AppendEntries to ", ": ", "failed to appendEntries to", "peer", "error"},
-    {"Failed to make RequestVote RPC to {",
-     "}: ",
-     "failed to make requestVote RPC",
-     "target",
-     "error"},
-    {"Failed to make RequestVote RPC to ",
-     ": ",
-     "failed to make requestVote RPC",
-     "target",
-     "error"},
+    {"Heartbeat timeout reached", {}, Message::heartbeat_timeout, {}, {}},
+    {"Election timeout reached, restarting", {}, Message::election_timeout, {}, {}},
+    {"Election won. Tally: ", {}, Message::election_won, "tally", {}},
+    {"Vote granted from ", " in term ", Message::vote_granted, "from", "term"},
+    {"Vote granted from ", ". Tally: ", Message::vote_granted, "from", "tally"},
+    {"Failed to contact quorum", {}, Message::quorum_lost, {}, {}},
+    {"Failed to contact ", " in ", Message::contact_failed, "server-id", "time"},
+    {"Failed to heartbeat to ", ": ", Message::heartbeat_failed, "peer", "error"},
+    {"Failed to AppendEntries to {", "}: ", Message::append_entries_failed, "peer", "error"},
+    {"Failed to AppendEntries to ", ": ", Message::append_entries_failed, "peer", "error"},
+    {"Failed to make RequestVote RPC to {", "}: ", Message::request_vote_failed, "target", "error"},
+    {"Failed to make RequestVote RPC to ", ": ", Message::request_vote_failed, "target", "error"},
     {"Rejecting vote request from ",
      " since we have a leader: ",
-     "rejecting vote request since we have a leader",
+     Message::vote_rejected_has_leader,
      "from",
      "leader"},
     {"Rejecting vote request from ",
      " since our last index is greater (",
-     "rejecting vote request since our last index is greater",
+     Message::vote_rejected_last_index,
      "candidate",
      "indexes"},
     {"Rejecting vote request from ",
      " since our last term is greater (",
-     "rejecting vote request since our last term is greater",
+     Message::vote_rejected_last_term,
      "candidate",
      "terms"},
     {"Rejecting vote from ",
      " since we have a leader: ",
-     "rejecting vote request since we have a leader",
+     Message::vote_rejected_has_leader,
      "from",
      "leader"},
     {"Rejecting vote from ",
      " since our last index is greater (",
-     "rejecting vote request since our last index is greater",
+     Message::vote_rejected_last_index,
      "candidate",
      "indexes"},
     {"Rejecting vote from ",
      " since our last term is greater (",
-     "rejecting vote request since our last term is greater",
+     Message::vote_rejected_last_term,
      "candidate",
      "terms"},
-    {"peer ", " has newer term", "peer has newer term, stopping replication", "peer", {}},
-    {"pipelining replication to peer ", {}, "pipelining replication", "peer", {}},
-    {"Added peer ", ", starting", "added peer, starting replication", "peer", {}},
-    {"Initial configuration (index=", "): ", "initial configuration", "index", "servers"},
-    {"Clearing log suffix from ", " to ", "clearing log suffix", "from", "to"},
-    {"New leader elected: ", {}, "New leader elected", "payload", {}},
-    {"Caught signal:", {}, "Caught signal", "signal", {}},
-    {"Updating configuration with ", " to ", "updating configuration", "change", "servers"},
+    {"peer ", " has newer term", Message::peer_has_newer_term, "peer", {}},
+    {"pipelining replication to peer ", {}, Message::pipelining, "peer", {}},
+    {"Added peer ", ", starting", Message::replication_started, "peer", {}},
+    {"Initial configuration (index=", "): ", Message::initial_configuration, "index", "servers"},
+    {"Clearing log suffix from ", " to ", Message::clearing_log_suffix, "from", "to"},
+    {"New leader elected: ", {}, Message::new_leader_elected, "payload", {}},
+    {"Caught signal:", {}, Message::caught_signal, "signal", {}},
+    {"Updating configuration with ", " to ", Message::updating_configuration, "change", "servers"},
 }};
 
 // "Node at A [Follower] entering Follower state (Leader: "B")"
 bool read_role(Line& line) {
   constexpr std::string_view in_term = " in term ";
   constexpr std::string_view leader = "(Leader: \"";
-  constexpr std::array<std::array<std::string_view, 3>, 3> roles = {
-      {{"] entering Follower state", "entering follower state", "follower"},
-       {"] entering Candidate state", "entering candidate state", "node"},
-       {"] entering Leader state", "entering leader state", "leader"}}};
+
+  struct RoleSentence {
+    std::string_view words;
+    Message message;
+    std::string_view node_field;
+  };
+
+  constexpr std::array<RoleSentence, 3> roles = {
+      {{"] entering Follower state", Message::entering_follower, "follower"},
+       {"] entering Candidate state", Message::entering_candidate, "node"},
+       {"] entering Leader state", Message::entering_leader, "leader"}}};
   const std::string_view text = line.message;
   for (const auto& [words, message, node] : roles) {
     const std::size_t at = text.find(words);
     if (at == std::string_view::npos || !text.starts_with("Node at ")) {
       continue;
     }
-    line.message = message;
+    line.message = hashicorp_message_text(message);
     line.fields.add(node, text.substr(0, at + 1));
     const std::size_t term = text.find(in_term);
     if (term != std::string_view::npos) {
@@ -414,50 +428,9 @@ bool read_role(Line& line) {
   return false;
 }
 
-}  // namespace
-
-Key server_in(std::string_view text, Names& names) {
-  if (text.starts_with('{') || text.find(' ') != std::string_view::npos) {
-    std::string_view id = between(text, "ID:", " ");
-    std::string_view address = between(text, "Address:", "}");
-    if (text.find("\"ID\":") != std::string_view::npos) {
-      id = json_text(text, "\"ID\":");
-      address = json_text(text, "\"Address\":");
-    } else if (id.empty()) {  // "{Voter ID ADDRESS}"
-      Words words(text);
-      words.until(" ");
-      id = words.until(" ");
-      address = words.rest().substr(0, words.rest().find('}'));
-    }
-    const Key server = key_of(Names::Kind::id, id, names);
-    const Key at = key_of(Names::Kind::address, address, names);
-    names.same(server, at);
-    return server == 0 ? at : server;
-  }
-  const bool is_address = text.find(':') != std::string_view::npos;
-  return key_of(is_address ? Names::Kind::address : Names::Kind::id, text, names);
-}
-
-void read_hashicorp(Line& line, Names& names, Told& told) {
-  constexpr std::string_view library = "raft: ";  // Nomad in 2019: "nomad: raft: Election won"
-  if (line.message.starts_with(library)) {
-    line.message.remove_prefix(library.size());
-  }
-  if (line.fields.size() == 0) {
-    modernise(line);
-  }
-  const auto reader = readers().find(line.message);
-  if (reader != readers().end()) {
-    reader->second(line.fields, names, told);
-  }
-  told.terse = true;
-  for (Fact& fact : told.facts) {
-    fact.terse = true;
-  }
-  told.program = program_of(line.module);
-}
-
-void modernise(Line& line) {
+// Before 2020 the library logged sentences, such as `Heartbeat timeout from "A" reached, starting
+// election`. Rewrites such a line to the current message and fields.
+void convert_legacy_sentence(Line& line) {
   if (read_role(line)) {
     return;
   }
@@ -471,11 +444,31 @@ void modernise(Line& line) {
     if (end == std::string_view::npos) {
       continue;
     }
-    line.message = prose.message;
+    line.message = hashicorp_message_text(prose.message);
     line.fields.add(prose.first, rest.substr(0, end));
     line.fields.add(prose.second, rest.substr(std::min(end + prose.then.size(), rest.size())));
     return;
   }
+}
+
+}  // namespace
+
+void read_hashicorp(Line& line, Names& names, Told& told) {
+  constexpr std::string_view library = "raft: ";  // Nomad in 2019: "nomad: raft: Election won"
+  if (line.message.starts_with(library)) {
+    line.message.remove_prefix(library.size());
+  }
+  if (line.fields.size() == 0) {
+    convert_legacy_sentence(line);
+  }
+  if (const Read read = reader_for(parse_hashicorp_message(line.message))) {
+    read(line.fields, names, told);
+  }
+  told.terse = true;
+  for (Fact& fact : told.facts) {
+    fact.terse = true;
+  }
+  told.program = program_of(line.module);
 }
 
 }  // namespace graftd::viz::foreign

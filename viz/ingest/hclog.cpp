@@ -54,37 +54,38 @@ std::uint64_t last_entry_of(const json::object& request) {
   return last == nullptr ? 0 : number_of(*last, "Index").value_or(0);
 }
 
-template <std::size_t count>
-bool is_one_of(std::string_view message, const std::array<std::string_view, count>& messages) {
-  return std::find(messages.begin(), messages.end(), message) != messages.end();
-}
-
-// The type by which graftd's nodes tell the same.
-std::string type_of(const StoredEvent& event) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 16> types = {{
-      {"initial configuration", "node.start"},
-      {"exited successfully", "node.stop"},
-      {"entering follower state", "role.change"},
-      {"entering candidate state", "role.change"},
-      {"entering leader state", "role.change"},
-      {"heartbeat timeout reached, starting election", "timer.fire"},
-      {"election timeout reached, restarting election", "timer.fire"},
-      {"Election timeout reached, restarting election", "timer.fire"},
-      {"vote granted", "vote"},
-      {"voting for self", "vote"},
-      {"starting snapshot up to", "snap.begin"},
-      {"snapshot complete up to", "snap.end"},
-      {"restored from snapshot", "snap.install"},
-      {"clearing log suffix", "log.truncate"},
-      {"Come the AppendEntriesRequest", "log.append"},
-      {"pipelineSend AppendEntriesRequest", "log.append"},
-  }};
-  const auto found = std::find_if(
-      types.begin(), types.end(), [&](const auto& it) { return it.first == event.message; });
-  const std::string type(found == types.end() ? "log" : found->second);
-  const bool of_another = type == "vote" && !event.change.vote;
-  const bool nothing_new = type == "log.append" && !event.change.last;
-  return of_another || nothing_new ? "log" : type;
+// Returns the type of the graftd event that corresponds to `message`, or "log" if there is none.
+std::string_view event_type_for(HashicorpMessage message, const NodeChange& change) {
+  using Message = HashicorpMessage;
+  switch (message) {
+    case Message::initial_configuration:
+      return "node.start";
+    case Message::exited:
+      return "node.stop";
+    case Message::entering_follower:
+    case Message::entering_candidate:
+    case Message::entering_leader:
+      return "role.change";
+    case Message::heartbeat_timeout:
+    case Message::election_timeout:
+      return "timer.fire";
+    case Message::vote_granted:
+    case Message::voting_for_self:
+      return change.vote ? "vote" : "log";  // A "vote" event reports only the node's own vote.
+    case Message::snapshot_started:
+      return "snap.begin";
+    case Message::snapshot_complete:
+      return "snap.end";
+    case Message::snapshot_restored:
+      return "snap.install";
+    case Message::clearing_log_suffix:
+      return "log.truncate";
+    case Message::append_entries_received:
+    case Message::append_entries_sent:
+      return change.last ? "log.append" : "log";
+    default:
+      return "log";
+  }
 }
 
 bool raft_speaks(const std::string& module) {
@@ -104,11 +105,12 @@ void HclogReader::read(const json::object& line, StoredEvent& event) {
     event.time_ns = *time;
     event.at_us = *time / 1000;
   }
-  names_.learn(line, event.message, event.node);
-  infer(event.message, line, event);
-  event.hearsay = raft_speaks(event.module) ? hearsay_in(line, event) : std::nullopt;
+  const Message message = parse_hashicorp_message(event.message);
+  names_.learn(line, message, event.node);
+  infer(message, line, event);
+  event.hearsay = raft_speaks(event.module) ? hearsay_in(message, line, event) : std::nullopt;
   event.inferred = !(event.change == NodeChange());
-  event.type = event.inferred ? type_of(event) : "log";
+  event.type = event.inferred ? event_type_for(message, event.change) : "log";
   event.of_member = event.inferred || event.module.find("raft") != std::string::npos;
   if (event.of_member) {
     note(event);
@@ -141,7 +143,8 @@ void HclogReader::note(StoredEvent& event) {
 
 // A vote for it, success where it replicates, and what the kernel says when nobody listens. Any
 // other failure to reach a server may be the network's, and that server is well.
-std::optional<Hearsay> HclogReader::hearsay_in(const json::object& line,
+std::optional<Hearsay> HclogReader::hearsay_in(Message message,
+                                               const json::object& line,
                                                const StoredEvent& event) const {
   const auto say = [&](Hearsay::Kind kind, std::string node) -> std::optional<Hearsay> {
     if (node.empty() || node == event.node) {
@@ -149,10 +152,10 @@ std::optional<Hearsay> HclogReader::hearsay_in(const json::object& line,
     }
     return Hearsay{kind, std::move(node)};
   };
-  if (event.message == "vote granted") {
+  if (message == Message::vote_granted) {
     return say(Hearsay::Kind::votes_for_it, names_.node_of(text_of(line, "from")));
   }
-  if (event.message == "pipelining replication") {
+  if (message == Message::pipelining) {
     return say(Hearsay::Kind::follows_it, names_.peer_in(line));
   }
   const std::string_view error = text_of(line, "error");
@@ -162,108 +165,98 @@ std::optional<Hearsay> HclogReader::hearsay_in(const json::object& line,
   return std::nullopt;
 }
 
-void HclogReader::infer(std::string_view message,
-                        const json::object& line,
-                        StoredEvent& event) const {
+void HclogReader::infer(Message message, const json::object& line, StoredEvent& event) const {
   NodeChange& change = event.change;
-  if (message == "exited successfully") {
-    change.stopped = true;
-  } else if (message == "started successfully!" || message == "Initializing raft" ||
-             message == "initial configuration") {
-    change.started = true;
-  }
+  change.stopped = message == Message::exited;
+  change.started = message == Message::started || message == Message::initializing_raft ||
+                   message == Message::initial_configuration;
   if (!raft_speaks(event.module)) {
     return;
   }
   if (const json::object* state = find_object(line, "raft-state")) {
     read_state(*state, event);
-    change.fresh = message == "initial state" && change.term == 0U && change.last == 0U;
-  } else if (!infer_role(message, line, event) && !infer_term(message, line, event) &&
-             !infer_log(message, line, event)) {
-    infer_request(message, line, event);
+    change.fresh = message == Message::initial_state && change.term == 0U && change.last == 0U;
+    return;
   }
+  infer_election(message, line, event);
+  infer_log(message, line, event);
+  infer_request(message, line, event);
 }
 
-bool HclogReader::infer_role(std::string_view message,
-                             const json::object& line,
-                             StoredEvent& event) const {
+void HclogReader::infer_election(Message message,
+                                 const json::object& line,
+                                 StoredEvent& event) const {
   NodeChange& change = event.change;
-  if (message == "entering follower state") {
-    change.role = "follower";
-    const std::string_view leader = text_of(line, "leader");
-    change.leader = names_.name_of(leader.empty() ? text_of(line, "leader-address") : leader);
-    if (const std::string_view id = text_of(line, "leader-id"); !id.empty()) {
-      change.leader = names_.node_of(id);
+  switch (message) {
+    case Message::entering_follower: {
+      const std::string_view id = text_of(line, "leader-id");
+      const std::string_view leader = text_of(line, "leader");
+      const std::string_view address = leader.empty() ? text_of(line, "leader-address") : leader;
+      change.role = "follower";
+      change.leader = id.empty() ? names_.name_of(address) : names_.node_of(id);
+      break;
     }
-  } else if (message == "entering candidate state") {
-    change.role = "candidate";
-    change.leader = "";
-  } else if (message == "entering leader state" || message == "added peer, starting replication" ||
-             message == "updating configuration" || message == "failed to contact") {
-    // The last three are for records that begin in the middle: only a leader says them, and only
-    // while it leads.
-    change.role = "leader";
-    change.leader = event.node;
-  } else if (message == "vote granted") {
-    const bool own = names_.node_of(text_of(line, "from")) == event.node;
-    change.vote = own ? std::optional(event.node) : std::nullopt;
-  } else if (message == "voting for self") {
-    change.vote = event.node;
-  } else if (message == "heartbeat timeout reached, starting election") {
-    change.leader = "";
-  } else if (message != "election won" &&
-             message != "election timeout reached, restarting election" &&
-             message != "Election timeout reached, restarting election") {
-    return false;
+    case Message::entering_candidate:
+      change.role = "candidate";
+      change.leader = "";
+      break;
+    // Only a current leader logs the last three, which reveals the leader in a log that begins
+    // after the election.
+    case Message::entering_leader:
+    case Message::replication_started:
+    case Message::updating_configuration:
+    case Message::contact_failed:
+      change.role = "leader";
+      change.leader = event.node;
+      break;
+    case Message::vote_granted:
+      if (names_.node_of(text_of(line, "from")) == event.node) {
+        change.vote = event.node;
+      }
+      break;
+    case Message::voting_for_self:
+      change.vote = event.node;
+      break;
+    case Message::heartbeat_timeout:
+      change.leader = "";
+      break;
+    // These messages reveal only the term. The term of a rejected vote request is no evidence,
+    // because the node may not have entered it.
+    case Message::election_won:
+    case Message::election_timeout:
+    case Message::votes_needed:
+    case Message::asking_for_vote:
+    case Message::duplicate_vote_request:
+      break;
+    default:
+      return;
   }
   change.term = number_of(line, "term");
-  return true;
 }
 
-// What tells the term and nothing else. A vote that was asked for may be of a term that is still to
-// come: those lines are no evidence.
-bool HclogReader::infer_term(std::string_view message,
-                             const json::object& line,
-                             StoredEvent& event) const {
-  constexpr std::array<std::string_view, 4> messages = {
-      "calculated votes needed", "votes", "asking for vote", "duplicate requestVote for same term"};
-  if (!is_one_of(message, messages)) {
-    return false;
-  }
-  event.change.term = number_of(line, "term");
-  return true;
-}
-
-// What tells how far the log and the state are.
-bool HclogReader::infer_log(std::string_view message,
-                            const json::object& line,
-                            StoredEvent& event) const {
+void HclogReader::infer_log(Message message, const json::object& line, StoredEvent& event) const {
   NodeChange& change = event.change;
   const bool snapshot =
-      message == "starting snapshot up to" || message == "snapshot complete up to";
-  if (snapshot || message == "restored from snapshot") {
+      message == Message::snapshot_started || message == Message::snapshot_complete;
+  if (snapshot || message == Message::snapshot_restored) {
     change.applied = number_of(line, snapshot ? "index" : "last-index");
     change.commit = change.applied;
     change.at_least = change.applied.has_value();
-  } else if (message == "clearing log suffix") {
+  } else if (message == Message::clearing_log_suffix) {
     const std::uint64_t from = number_of(line, "from").value_or(0);
     change.role = "follower";
     change.last = from > 0 ? std::optional(from - 1) : std::nullopt;
-  } else {
-    return false;
   }
-  return true;
 }
 
-bool HclogReader::infer_request(std::string_view message,
+void HclogReader::infer_request(Message message,
                                 const json::object& line,
                                 StoredEvent& event) const {
-  const bool received = message == "Come the AppendEntriesRequest";
-  const bool sent =
-      message == "pipelineSend AppendEntriesRequest" || message == "Send heartbeat to peer";
+  const bool received = message == Message::append_entries_received;
+  const bool sent = message == Message::append_entries_sent || message == Message::heartbeat_sent;
   const json::object* request = find_object(line, received ? "details" : "request");
   if ((!received && !sent) || request == nullptr) {
-    return false;
+    return;
   }
   NodeChange& change = event.change;
   // A heartbeat of this library leaves the term, and nothing else, filled in.
@@ -284,7 +277,6 @@ bool HclogReader::infer_request(std::string_view message,
     change.commit = commit;
     change.applied = commit;
   }
-  return true;
 }
 
 }  // namespace graftd::viz

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "viz/ingest/event.hpp"
+#include "viz/ingest/hashicorp_format.hpp"
 #include "viz/ingest/hclog_names.hpp"
 
 #include <boost/json/object.hpp>
@@ -10,7 +11,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 
 namespace graftd::viz {
 
@@ -35,21 +35,16 @@ class HclogReader {
     std::uint64_t last = 0;
   };
 
-  void infer(std::string_view message, const boost::json::object& line, StoredEvent& event) const;
-  bool infer_role(std::string_view message,
-                  const boost::json::object& line,
-                  StoredEvent& event) const;
-  bool infer_term(std::string_view message,
-                  const boost::json::object& line,
-                  StoredEvent& event) const;
-  bool infer_log(std::string_view message,
-                 const boost::json::object& line,
-                 StoredEvent& event) const;
-  bool infer_request(std::string_view message,
-                     const boost::json::object& line,
-                     StoredEvent& event) const;
+  using Message = HashicorpMessage;
 
-  std::optional<Hearsay> hearsay_in(const boost::json::object& line,
+  // Each of these fills in `event.change` for the messages that it knows, and ignores the others.
+  void infer(Message message, const boost::json::object& line, StoredEvent& event) const;
+  void infer_election(Message message, const boost::json::object& line, StoredEvent& event) const;
+  void infer_log(Message message, const boost::json::object& line, StoredEvent& event) const;
+  void infer_request(Message message, const boost::json::object& line, StoredEvent& event) const;
+
+  std::optional<Hearsay> hearsay_in(Message message,
+                                    const boost::json::object& line,
                                     const StoredEvent& event) const;
   void note(StoredEvent& event);
 

@@ -5,7 +5,6 @@
 
 #include <boost/json/array.hpp>
 
-#include <algorithm>
 #include <utility>
 
 namespace graftd::viz {
@@ -15,16 +14,6 @@ namespace json = boost::json;
 
 constexpr std::size_t said_bytes_max = 256;
 
-// "{Suffrage:Voter ID:node0 Address:127.0.0.1:12000}": the word behind `label`.
-std::string_view word_after(std::string_view text, std::string_view label) {
-  const std::size_t at = text.find(label);
-  if (at == std::string_view::npos) {
-    return {};
-  }
-  text.remove_prefix(at + label.size());
-  return text.substr(0, std::min(text.find_first_of(" }]"), text.size()));
-}
-
 }  // namespace
 
 std::string said_in(const json::object& line, std::string_view name) {
@@ -32,10 +21,11 @@ std::string said_in(const json::object& line, std::string_view name) {
 }
 
 void ServerNames::learn(const json::object& line,
-                        std::string_view message,
+                        HashicorpMessage message,
                         const std::string& node) {
   const json::object* config = find_object(line, "config");
-  if (message.ends_with("voting for self")) {
+  if (message == HashicorpMessage::voting_for_self ||
+      message == HashicorpMessage::pre_voting_for_self) {
     learn_self(said_in(line, "id"), node);
   } else if (config != nullptr) {
     learn_self(said_in(*config, "LocalID"), node);
@@ -43,7 +33,9 @@ void ServerNames::learn(const json::object& line,
              own != addresses_.end()) {
     learn_self(own->second, node);
   }
-  learn_servers(text_of(line, "servers"));
+  for (const HashicorpServer& server : parse_hashicorp_servers(text_of(line, "servers"))) {
+    learn_address(std::string(server.address), std::string(server.id));
+  }
   if (const json::object* peer = find_object(line, "peer")) {
     learn_server(*peer);
   }
@@ -60,16 +52,6 @@ void ServerNames::learn(const json::object& line,
 void ServerNames::learn_self(std::string id, const std::string& node) {
   if (!id.empty() && (ids_.size() < addresses_max || ids_.contains(id))) {
     ids_[std::move(id)] = node;
-  }
-}
-
-void ServerNames::learn_servers(std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('}'), text.size());
-    const std::string_view server = text.substr(0, end);
-    learn_address(std::string(word_after(server, "Address:")),
-                  std::string(word_after(server, "ID:")));
-    text.remove_prefix(std::min(end + 1, text.size()));
   }
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "viz/ingest/hashicorp_format.hpp"
+
 #include <boost/json/object.hpp>
 
 #include <cstddef>
@@ -20,7 +22,7 @@ class ServerNames {
   // a node says of itself; more are not learned.
   static constexpr std::size_t addresses_max = 256;
 
-  void learn(const boost::json::object& line, std::string_view message, const std::string& node);
+  void learn(const boost::json::object& line, HashicorpMessage message, const std::string& node);
 
   std::string node_of(std::string_view id) const;
   std::string name_of(std::string_view address) const;
@@ -29,7 +31,6 @@ class ServerNames {
 
  private:
   void learn_self(std::string id, const std::string& node);
-  void learn_servers(std::string_view text);
   void learn_server(const boost::json::object& server);
   void learn_entries(const boost::json::object& request);
   void learn_address(std::string address, std::string id);
