@@ -4,72 +4,28 @@
 
 #include <zlib.h>
 
-#include <algorithm>
 #include <limits>
 #include <utility>
-#include <vector>
 
 namespace graftd::viz {
 namespace {
 
-constexpr int gzip_only = 16 + MAX_WBITS;
-constexpr int zlib_only = MAX_WBITS;
-constexpr std::size_t chunk_bytes = 256 << 10;
+constexpr std::size_t inflate_chunk_bytes = 64 << 10;
 
-// zlib's state, released however the reading ends.
-class Inflater {
- public:
-  explicit Inflater(int format) { ready_ = inflateInit2(&stream_, format) == Z_OK; }
-
-  ~Inflater() {
-    if (ready_) {
-      inflateEnd(&stream_);
-    }
+std::variant<std::string, BadGzip> inflate_all(Inflater::Format format,
+                                               std::string_view body,
+                                               std::size_t bytes_max) {
+  Inflater inflater(format);
+  std::string out;
+  const bool ok = inflater.write(body, [&](std::string_view bytes) {
+    out += bytes;
+    return out.size() <= bytes_max;
+  });
+  if (ok && inflater.at_end()) {
+    return out;
   }
-
-  Inflater(const Inflater&) = delete;
-  Inflater& operator=(const Inflater&) = delete;
-
-  std::variant<std::string, BadGzip> run(std::string_view body, std::size_t bytes_max) {
-    if (!ready_ || body.size() > std::numeric_limits<uInt>::max()) {
-      return BadGzip::broken;
-    }
-    std::vector<Bytef> input(body.begin(), body.end());
-    stream_.next_in = input.data();
-    stream_.avail_in = static_cast<uInt>(input.size());
-    std::string out;
-    std::vector<char> chunk(chunk_bytes);
-    while (true) {
-      const int result = step(chunk, out);
-      if (out.size() > bytes_max) {
-        return BadGzip::too_large;
-      }
-      if (result != Z_OK && result != Z_STREAM_END) {
-        return BadGzip::broken;
-      }
-      if (result == Z_STREAM_END) {
-        if (stream_.avail_in == 0) {
-          return out;
-        }
-        if (inflateReset(&stream_) != Z_OK) {
-          return BadGzip::broken;
-        }
-      }
-    }
-  }
-
- private:
-  int step(std::vector<char>& chunk, std::string& out) {
-    stream_.next_out = reinterpret_cast<Bytef*>(chunk.data());
-    stream_.avail_out = static_cast<uInt>(chunk.size());
-    const int result = inflate(&stream_, Z_NO_FLUSH);
-    out.append(chunk.data(), chunk.size() - stream_.avail_out);
-    return result;
-  }
-
-  z_stream stream_ = {};
-  bool ready_ = false;
-};
+  return out.size() > bytes_max ? BadGzip::too_large : BadGzip::broken;
+}
 
 std::optional<std::string> text_of(std::variant<std::string, BadGzip> read) {
   std::string* text = std::get_if<std::string>(&read);
@@ -78,10 +34,48 @@ std::optional<std::string> text_of(std::variant<std::string, BadGzip> read) {
 
 }  // namespace
 
+Inflater::Inflater(Format format)
+    : stream_(std::make_unique<z_stream>()), chunk_(inflate_chunk_bytes, '\0') {
+  // Adding 16 to the window size selects the gzip header and trailer.
+  const int window_bits = format == Format::gzip ? MAX_WBITS + 16 : MAX_WBITS;
+  initialized_ = inflateInit2(stream_.get(), window_bits) == Z_OK;
+}
+
+Inflater::~Inflater() {
+  if (initialized_) {
+    inflateEnd(stream_.get());
+  }
+}
+
+bool Inflater::write(std::string_view input, const Sink& sink) {
+  if (!initialized_ || input.size() > std::numeric_limits<uInt>::max()) {
+    return false;
+  }
+  z_stream& stream = *stream_;
+  // zlib does not modify its input.
+  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(input.data()));
+  stream.avail_in = static_cast<uInt>(input.size());
+  // A full chunk means that zlib may hold more output, even if it has consumed all input.
+  for (bool full = false; stream.avail_in > 0 || (full && !at_end_); full = stream.avail_out == 0) {
+    if (at_end_ && inflateReset(&stream) != Z_OK) {
+      return false;
+    }
+    stream.next_out = reinterpret_cast<Bytef*>(chunk_.data());
+    stream.avail_out = static_cast<uInt>(chunk_.size());
+    const int result = inflate(&stream, Z_NO_FLUSH);
+    at_end_ = result == Z_STREAM_END;
+    const bool corrupt = !at_end_ && result != Z_OK && result != Z_BUF_ERROR;
+    if (corrupt || !sink({chunk_.data(), chunk_.size() - stream.avail_out})) {
+      return false;
+    }
+  }
+  return true;
+}
+
 bool looks_like_gzip(std::string_view body) { return body.starts_with("\x1f\x8b"); }
 
 std::variant<std::string, BadGzip> read_gzip(std::string_view body, std::size_t bytes_max) {
-  return Inflater(gzip_only).run(body, bytes_max);
+  return inflate_all(Inflater::Format::gzip, body, bytes_max);
 }
 
 std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max) {
@@ -89,7 +83,7 @@ std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max) 
 }
 
 std::optional<std::string> inflate_zlib(std::string_view body, std::size_t bytes_max) {
-  return text_of(Inflater(zlib_only).run(body, bytes_max));
+  return text_of(inflate_all(Inflater::Format::zlib, body, bytes_max));
 }
 
 std::string pack(std::string_view bytes) {

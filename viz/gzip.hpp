@@ -2,12 +2,46 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 
+struct z_stream_s;
+
 namespace graftd::viz {
+
+// Decompresses one or more concatenated streams that arrive in pieces of any size.
+class Inflater {
+ public:
+  enum class Format : std::uint8_t {
+    gzip,  // RFC 1952
+    zlib,  // RFC 1950
+  };
+
+  // Receives decompressed bytes, which are valid only during the call. Returns false to abort.
+  using Sink = std::function<bool(std::string_view bytes)>;
+
+  explicit Inflater(Format format);
+  ~Inflater();
+  Inflater(const Inflater&) = delete;
+  Inflater& operator=(const Inflater&) = delete;
+
+  // Decompresses `input` and passes the output to `sink` in chunks. Returns false if the input is
+  // corrupt or the sink aborts; do not call write() again after that.
+  bool write(std::string_view input, const Sink& sink);
+
+  // Returns true if the input so far ends exactly at the end of a stream.
+  bool at_end() const { return at_end_; }
+
+ private:
+  std::unique_ptr<z_stream_s> stream_;
+  std::string chunk_;
+  bool initialized_ = false;
+  bool at_end_ = false;
+};
 
 // Whether a body begins as a gzip member does.
 bool looks_like_gzip(std::string_view body);

@@ -1,66 +1,11 @@
 #include "viz/logformat/line_splitter.hpp"
 
-#include "viz/gzip.hpp"
-
-#include <zlib.h>
-
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace graftd::viz::foreign {
 
-// One or more gzip members, as they come.
-class LineSplitter::Unpacker {
- public:
-  Unpacker() : chunk_(chunk_bytes) { ready_ = inflateInit2(&stream_, 16 + MAX_WBITS) == Z_OK; }
-
-  ~Unpacker() {
-    if (ready_) {
-      inflateEnd(&stream_);
-    }
-  }
-
-  Unpacker(const Unpacker&) = delete;
-  Unpacker& operator=(const Unpacker&) = delete;
-
-  // False when it is broken.
-  bool put(std::string_view bytes, const Take& take) {
-    std::vector<Bytef> input(bytes.begin(), bytes.end());
-    stream_.next_in = input.data();
-    stream_.avail_in = static_cast<uInt>(input.size());
-    int result = ready_ ? Z_OK : Z_MEM_ERROR;
-    do {
-      if (result == Z_STREAM_END) {
-        inflateReset(&stream_);
-      }
-      stream_.next_out = reinterpret_cast<Bytef*>(chunk_.data());
-      stream_.avail_out = static_cast<uInt>(chunk_.size());
-      result = ready_ ? inflate(&stream_, Z_NO_FLUSH) : result;
-      if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR) {
-        return false;
-      }
-      take({chunk_.data(), chunk_.size() - stream_.avail_out});
-    } while (stream_.avail_in > 0 || stream_.avail_out == 0);
-    at_end_ = result == Z_STREAM_END;
-    return true;
-  }
-
-  bool at_end() const { return at_end_; }
-
- private:
-  static constexpr std::size_t chunk_bytes = 64 << 10;
-
-  z_stream stream_ = {};
-  bool ready_ = false;
-  bool at_end_ = false;
-  std::vector<char> chunk_;
-};
-
 LineSplitter::LineSplitter(Take take) : take_(std::move(take)) {}
-
-LineSplitter::~LineSplitter() = default;
-LineSplitter::LineSplitter(LineSplitter&&) noexcept = default;
 
 void LineSplitter::put(std::string_view bytes) {
   constexpr std::size_t sure_bytes = 3;
@@ -71,14 +16,17 @@ void LineSplitter::put(std::string_view bytes) {
     }
     begun_ = true;
     if (looks_like_gzip(begin_)) {
-      unpacker_ = std::make_unique<Unpacker>();
+      inflater_ = std::make_unique<Inflater>(Inflater::Format::gzip);
     }
     return put(std::exchange(begin_, {}));
   }
-  if (unpacker_ == nullptr) {
+  if (inflater_ == nullptr) {
     put_plain(bytes);
   } else if (!broken_) {
-    broken_ = !unpacker_->put(bytes, [this](std::string_view plain) { put_plain(plain); });
+    broken_ = !inflater_->write(bytes, [this](std::string_view plain) {
+      put_plain(plain);
+      return true;
+    });
   }
 }
 
@@ -126,7 +74,7 @@ void LineSplitter::finish() {
     begun_ = true;
     put_plain(std::exchange(begin_, {}));
   }
-  broken_ = broken_ || (unpacker_ != nullptr && !unpacker_->at_end());
+  broken_ = broken_ || (inflater_ != nullptr && !inflater_->at_end());
   if (!line_.empty()) {
     end_line({});
   }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "viz/gzip.hpp"
+
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -18,9 +20,6 @@ class LineSplitter {
   using Take = std::function<void(std::string_view line)>;
 
   explicit LineSplitter(Take take);
-  ~LineSplitter();
-  LineSplitter(LineSplitter&&) noexcept;
-  LineSplitter& operator=(LineSplitter&&) = delete;
 
   void put(std::string_view bytes);
   // The last line may have no end.
@@ -30,8 +29,6 @@ class LineSplitter {
   bool is_broken() const { return broken_; }
 
  private:
-  class Unpacker;
-
   void put_plain(std::string_view bytes);
   void append(std::string_view bytes);
   void end_line(std::string_view last);
@@ -42,7 +39,7 @@ class LineSplitter {
   bool broken_ = false;
   std::string begin_;  // until it is known what it is
   std::string line_;
-  std::unique_ptr<Unpacker> unpacker_;
+  std::unique_ptr<Inflater> inflater_;  // Null unless the file is compressed.
 };
 
 }  // namespace graftd::viz::foreign
