@@ -2,6 +2,7 @@
 
 #include "core/ascii.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 
@@ -38,95 +39,98 @@ std::optional<std::int64_t> parse_count(std::string_view text) {
   }
 }
 
-// Reads from the front of a text; any mismatch makes it fail for good.
-class Scanner {
- public:
-  explicit Scanner(std::string_view text) : text_(text) {}
-
-  int digits(std::size_t count) {
-    const std::string_view part = text_.substr(0, count);
-    const auto value = parse_number(part);
-    if (part.size() < count || !value || !is_digit(part.front())) {
-      failed_ = true;
-      return 0;
-    }
-    text_.remove_prefix(count);
-    return static_cast<int>(*value);
+// Returns the number that the `count` characters at `at` form, or -1 unless all of them are digits.
+int digits_at(std::string_view text, std::size_t at, std::size_t count) {
+  if (at + count > text.size()) {
+    return -1;
   }
-
-  bool take(char a, char b) {
-    if (text_.empty() || (text_.front() != a && text_.front() != b)) {
-      return false;
+  int value = 0;
+  for (const char c : text.substr(at, count)) {
+    if (!is_digit(c)) {
+      return -1;
     }
-    text_.remove_prefix(1);
-    return true;
+    value = value * 10 + (c - '0');
   }
+  return value;
+}
 
-  void expect(char a, char b) { failed_ = !take(a, b) || failed_; }
-
-  // Up to nine digits; more are cut off.
-  std::int64_t fraction_ns() {
-    std::int64_t ns = 0;
-    std::int64_t unit = ns_per_s / 10;
-    while (!text_.empty() && is_digit(text_.front())) {
-      ns += (text_.front() - '0') * unit;
-      unit /= 10;
-      text_.remove_prefix(1);
-    }
-    return ns;
+std::optional<std::chrono::minutes> consume_utc_offset(std::string_view& text) {
+  if (text.starts_with('Z') || text.starts_with('z')) {
+    text.remove_prefix(1);
+    return std::chrono::minutes(0);
   }
-
-  // Seconds east of Greenwich.
-  int zone() {
-    if (take('Z', 'z')) {
-      return 0;
-    }
-    const bool west = !text_.empty() && text_.front() == '-';
-    expect('+', '-');
-    const int hours = digits(2);
-    take(':', ':');
-    const int minutes = text_.empty() ? 0 : digits(2);
-    failed_ = failed_ || hours > 23 || minutes > 59;
-    const int seconds = hours * 3600 + minutes * 60;
-    return west ? -seconds : seconds;
-  }
-
-  bool done() const { return !failed_ && text_.empty(); }
-
- private:
-  std::string_view text_;
-  bool failed_ = false;
-};
-
-std::optional<std::int64_t> parse_rfc3339(std::string_view text) {
-  Scanner scan(text);
-  const int year = scan.digits(4);
-  scan.expect('-', '-');
-  const int month = scan.digits(2);
-  scan.expect('-', '-');
-  const int day = scan.digits(2);
-  scan.expect('T', ' ');
-  const int hour = scan.digits(2);
-  scan.expect(':', ':');
-  const int minute = scan.digits(2);
-  scan.expect(':', ':');
-  const int second = scan.digits(2);
-  const std::int64_t ns = scan.take('.', ',') ? scan.fraction_ns() : 0;
-  const int zone = scan.zone();
-  const std::chrono::year_month_day date{std::chrono::year(year),
-                                         std::chrono::month(static_cast<unsigned>(month)),
-                                         std::chrono::day(static_cast<unsigned>(day))};
-  // Nanoseconds of 63 bits reach from 1677 to 2262.
-  if (!scan.done() || !date.ok() || year < 1700 || year > 2260 || hour > 23 || minute > 59 ||
-      second > 60) {
+  if (!text.starts_with('+') && !text.starts_with('-')) {
     return std::nullopt;
   }
-  const std::int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
-  const std::int64_t seconds = days * 86400 + hour * 3600 + minute * 60 + second - zone;
-  return seconds * ns_per_s + ns;
+  const std::size_t minutes_at = text.size() > 3 && text[3] == ':' ? 4 : 3;
+  const int hours = digits_at(text, 1, 2);
+  const int minutes = text.size() == minutes_at ? 0 : digits_at(text, minutes_at, 2);
+  if (hours < 0 || hours > 23 || minutes < 0 || minutes > 59) {
+    return std::nullopt;
+  }
+  const int sign = text.front() == '-' ? -1 : 1;
+  text.remove_prefix(std::min(minutes_at + 2, text.size()));
+  return std::chrono::minutes(sign * (hours * 60 + minutes));
+}
+
+std::optional<std::int64_t> parse_rfc3339(std::string_view text) {
+  std::string_view rest = text;
+  const std::optional<DateTime> parsed = consume_date_time(rest);
+  if (!parsed || !rest.empty() || !parsed->utc_offset || text[4] != '-') {
+    return std::nullopt;
+  }
+  return parsed->since_epoch().count();
 }
 
 }  // namespace
+
+std::chrono::nanoseconds DateTime::since_epoch() const {
+  return std::chrono::sys_days(date).time_since_epoch() + time.since_midnight -
+         utc_offset.value_or(std::chrono::minutes(0));
+}
+
+std::optional<TimeOfDay> consume_time_of_day(std::string_view& text) {
+  const int hour = digits_at(text, 0, 2);
+  const int minute = digits_at(text, 3, 2);
+  const int second = digits_at(text, 6, 2);  // 60 is a leap second.
+  if (hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60 ||
+      text[2] != ':' || text[5] != ':') {
+    return std::nullopt;
+  }
+  text.remove_prefix(8);
+  TimeOfDay time{.since_midnight = std::chrono::seconds(hour * 3600 + minute * 60 + second),
+                 .resolution = std::chrono::seconds(1)};
+  if (text.size() >= 2 && (text[0] == '.' || text[0] == ',') && is_digit(text[1])) {
+    for (text.remove_prefix(1); !text.empty() && is_digit(text.front()); text.remove_prefix(1)) {
+      time.resolution /= 10;
+      time.since_midnight += (text.front() - '0') * time.resolution;
+    }
+    time.resolution = std::max(time.resolution, std::chrono::nanoseconds(1));
+  }
+  return time;
+}
+
+std::optional<DateTime> consume_date_time(std::string_view& text) {
+  constexpr std::size_t time_at = 11;
+  if (text.size() < time_at || (text[4] != '-' && text[4] != '/') || text[7] != text[4] ||
+      (text[10] != 'T' && text[10] != ' ')) {
+    return std::nullopt;
+  }
+  const int year = digits_at(text, 0, 4);
+  const int month = digits_at(text, 5, 2);
+  const int day = digits_at(text, 8, 2);
+  if (year < 1700 || year > 2260 || month < 0 || day < 0) {
+    return std::nullopt;
+  }
+  const std::chrono::year_month_day date = std::chrono::year(year) / month / day;
+  std::string_view rest = text.substr(time_at);
+  const std::optional<TimeOfDay> time = consume_time_of_day(rest);
+  if (!date.ok() || !time) {
+    return std::nullopt;
+  }
+  text = rest;
+  return DateTime{.date = date, .time = *time, .utc_offset = consume_utc_offset(text)};
+}
 
 std::optional<std::int64_t> parse_timestamp(std::string_view text) {
   for (const char c : text) {

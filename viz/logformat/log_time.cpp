@@ -16,77 +16,16 @@ namespace {
 
 constexpr std::int64_t us_per_day = 86'400 * us_per_s;
 
-// -1 when there is none.
-int number_at(std::string_view text, std::size_t at, std::size_t digits) {
-  if (at + digits > text.size()) {
-    return -1;
-  }
-  int value = 0;
-  for (std::size_t i = at; i < at + digits; ++i) {
-    if (!is_digit(text[i])) {
-      return -1;
-    }
-    value = value * 10 + (text[i] - '0');
-  }
-  return value;
-}
-
-std::optional<std::int64_t> day_us(int year, int month, int day) {
-  const std::chrono::year_month_day date{std::chrono::year(year),
-                                         std::chrono::month(static_cast<unsigned>(month)),
-                                         std::chrono::day(static_cast<unsigned>(day))};
-  if (year < 1970 || year > 2200 || !date.ok()) {
+// Returns nullopt if the date is invalid, or too early or too late for a log line.
+std::optional<Moment> to_moment(const DateTime& parsed) {
+  const int year = static_cast<int>(parsed.date.year());
+  if (year < 1970 || year > 2200 || !parsed.date.ok()) {
     return std::nullopt;
   }
-  return std::chrono::sys_days(date).time_since_epoch().count() * us_per_day;
-}
-
-// "21:18:06"
-std::optional<std::int64_t> clock_us(std::string_view text, std::size_t at) {
-  const int hour = number_at(text, at, 2);
-  const int minute = number_at(text, at + 3, 2);
-  const int second = number_at(text, at + 6, 2);
-  if (hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60 ||
-      text[at + 2] != ':' || text[at + 5] != ':') {
-    return std::nullopt;
-  }
-  return (std::int64_t{hour} * 3600 + minute * 60 + second) * us_per_s;
-}
-
-// Digits behind the seconds, if there are any.
-void take_fraction(std::string_view& text, Moment& moment) {
-  if (text.size() < 2 || (text[0] != '.' && text[0] != ',') || !is_digit(text[1])) {
-    return;
-  }
-  text.remove_prefix(1);
-  while (!text.empty() && is_digit(text.front())) {
-    moment.unit_us /= 10;
-    moment.us += (text.front() - '0') * moment.unit_us;
-    text.remove_prefix(1);
-  }
-  moment.unit_us = std::max<std::int64_t>(moment.unit_us, 1);
-}
-
-// "Z", "+08:00" or "+0800".
-void take_zone(std::string_view& text, Moment& moment) {
-  if (text.starts_with('Z')) {
-    text.remove_prefix(1);
-    moment.zoned = true;
-    return;
-  }
-  if (!text.starts_with('+') && !text.starts_with('-')) {
-    return;
-  }
-  const bool colon = text.size() > 3 && text[3] == ':';
-  const int hours = number_at(text, 1, 2);
-  const int minutes = number_at(text, colon ? 4 : 3, 2);
-  if (hours < 0 || minutes < 0) {
-    return;
-  }
-  const std::int64_t east_us = (std::int64_t{hours} * 3600 + minutes * 60) * us_per_s;
-  moment.us -= text.front() == '+' ? east_us : -east_us;
-  moment.zoned = true;
-  text.remove_prefix(colon ? 6 : 5);
+  return Moment{
+      .us = std::chrono::floor<std::chrono::microseconds>(parsed.since_epoch()).count(),
+      .unit_us = std::chrono::ceil<std::chrono::microseconds>(parsed.time.resolution).count(),
+      .zoned = parsed.utc_offset.has_value()};
 }
 
 std::optional<double> take_number(std::string_view& text) {
@@ -107,20 +46,12 @@ struct Unit {
 }  // namespace
 
 std::optional<Moment> take_time(std::string_view& text) {
-  constexpr std::size_t size = 19;
-  if (text.size() < size || !is_digit(text[0]) || (text[4] != '-' && text[4] != '/') ||
-      text[7] != text[4] || (text[10] != 'T' && text[10] != ' ')) {
-    return std::nullopt;
+  std::string_view rest = text;
+  const std::optional<DateTime> parsed = consume_date_time(rest);
+  const std::optional<Moment> moment = parsed ? to_moment(*parsed) : std::nullopt;
+  if (moment) {
+    text = rest;
   }
-  const auto day = day_us(number_at(text, 0, 4), number_at(text, 5, 2), number_at(text, 8, 2));
-  const auto clock = clock_us(text, 11);
-  if (!day || !clock) {
-    return std::nullopt;
-  }
-  Moment moment{.us = *day + *clock, .unit_us = us_per_s};
-  text.remove_prefix(size);
-  take_fraction(text, moment);
-  take_zone(text, moment);
   return moment;
 }
 
@@ -131,19 +62,21 @@ std::optional<Moment> take_yearless_time(std::string_view& text, std::int64_t no
     return std::nullopt;
   }
   const std::size_t month = months.find(text.substr(0, 3));
-  const int day = text[4] == ' ' ? number_at(text, 5, 1) : number_at(text, 4, 2);
-  const auto clock = clock_us(text, 7);
-  if (month == std::string_view::npos || month % 3 != 0 || !clock) {
+  const char tens = text[4] == ' ' ? '0' : text[4];
+  std::string_view rest = text.substr(7);
+  const std::optional<TimeOfDay> time = consume_time_of_day(rest);
+  if (month == std::string_view::npos || month % 3 != 0 || !is_digit(tens) || !is_digit(text[5]) ||
+      !time) {
     return std::nullopt;
   }
+  const int day = (tens - '0') * 10 + (text[5] - '0');
   const std::chrono::sys_days today{std::chrono::days(now_us / us_per_day)};
   const int year = static_cast<int>(std::chrono::year_month_day(today).year());
   for (const int each : {year, year - 1, year - 2, year - 3, year - 4}) {  // for a 29 February
-    const auto begin = day_us(each, static_cast<int>(month / 3) + 1, day);
-    if (begin && *begin + *clock <= now_us + us_per_day) {
-      Moment moment{.us = *begin + *clock, .unit_us = us_per_s};
-      text.remove_prefix(size);
-      take_fraction(text, moment);
+    const auto date = std::chrono::year(each) / (static_cast<int>(month / 3) + 1) / day;
+    const auto moment = to_moment({.date = date, .time = *time, .utc_offset = std::nullopt});
+    if (moment && moment->us <= now_us + us_per_day) {
+      text = rest;
       return moment;
     }
   }
