@@ -3,7 +3,6 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
-#include <string>
 #include <string_view>
 #include <variant>
 
@@ -22,9 +21,6 @@ enum class TimeFault : std::uint8_t {
 // "150ms", "1s", "1.5s", "1m30s", "500us": numbers with units ns, us, ms, s, m, h. A bare number
 // has no unit, since nobody agrees on it; "0" is no exception.
 std::variant<std::chrono::nanoseconds, TimeFault> read_time(std::string_view text);
-
-// "2026-12-18T21:18:06.912Z", of milliseconds since 1970.
-std::string utc_text(std::int64_t ms);
 
 struct TimeUnit {
   std::string_view name;

@@ -1,8 +1,8 @@
 #include "cmd/chaos/event.hpp"
 
 #include "cmd/subcommands.hpp"
-#include "core/duration.hpp"
 #include "core/event/json_line.hpp"
+#include "core/time_format.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <boost/json.hpp>
@@ -20,7 +20,7 @@ std::string to_event_line(const FaultNews& news, std::int64_t now_ms) {
       {"@level", "info"},
       {"@message", (news.begins ? "fault begins: " : "fault ends: ") + news.text},
       {"@module", "chaos"},
-      {"@timestamp", utc_text(now_ms)},
+      {"@timestamp", format_rfc3339_ms(now_ms)},
       {"event", name},
       {"id", news.id},
       {"kind", news.kind}};
@@ -29,7 +29,7 @@ std::string to_event_line(const FaultNews& news, std::int64_t now_ms) {
     params[key] = value;
   }
   if (news.expires_ms) {
-    line["expires"] = utc_text(*news.expires_ms);
+    line["expires"] = format_rfc3339_ms(*news.expires_ms);
   }
   params["text"] = news.text;
   // Each line is an incarnation of its own, so that no hole in the numbers is ever seen.

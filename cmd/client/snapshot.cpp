@@ -5,12 +5,12 @@
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/kv/backup.hpp"
+#include "core/time_format.hpp"
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
 
 #include <cerrno>
 #include <cstdio>
-#include <ctime>
 #include <fcntl.h>
 #include <iostream>
 #include <system_error>
@@ -33,11 +33,8 @@ struct Contents {
 };
 
 void tell(ClientRun& run, const std::string& path, const Contents& contents) {
-  std::string time(32, '\0');
-  const std::time_t seconds = contents.head.time_us / 1'000'000;
-  std::tm parts{};
-  time.resize(
-      std::strftime(time.data(), time.size(), "%Y-%m-%dT%H:%M:%SZ", ::gmtime_r(&seconds, &parts)));
+  const auto seconds = static_cast<std::int64_t>(contents.head.time_us / 1'000'000);
+  const std::string time = format_rfc3339(seconds);
   if (run.options.output == Output::json) {
     std::string cluster;
     append_json_string(cluster, contents.head.cluster.text);  // as the file says

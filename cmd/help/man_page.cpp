@@ -1,7 +1,8 @@
 #include "cmd/help/man_page.hpp"
 
+#include "core/time_format.hpp"
+
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <ctime>
 
@@ -168,12 +169,7 @@ const Manual* program_of_page(const Manual& graftd, const std::string& page) {
 
 std::string date_of_pages() {
   const char* epoch = std::getenv("SOURCE_DATE_EPOCH");
-  const std::time_t now = epoch == nullptr ? std::time(nullptr) : std::atoll(epoch);
-  std::tm day{};
-  gmtime_r(&now, &day);
-  std::array<char, 16> text;
-  std::strftime(text.data(), text.size(), "%Y-%m-%d", &day);
-  return text.data();
+  return format_date(epoch == nullptr ? std::time(nullptr) : std::atoll(epoch));
 }
 
 }  // namespace graftd

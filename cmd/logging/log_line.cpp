@@ -1,11 +1,11 @@
 #include "cmd/logging/log_line.hpp"
 
 #include "core/json_writer.hpp"
+#include "core/time_format.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <ctime>
 #include <sys/stat.h>
 
 namespace graftd {
@@ -18,19 +18,7 @@ constexpr std::array<const char*, 5> priorities = {"<7>", "<7>", "<6>", "<4>", "
 
 // "2026-12-20T11:38:52.123Z"
 std::string time_text(std::chrono::system_clock::time_point at) {
-  const std::time_t seconds = std::chrono::system_clock::to_time_t(at);
-  std::tm calendar{};
-  gmtime_r(&seconds, &calendar);
-  std::array<char, 32> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &calendar);
-  const auto since_1970 =
-      std::chrono::duration_cast<std::chrono::milliseconds>(at.time_since_epoch());
-  std::array<char, 8> milliseconds{};
-  std::snprintf(milliseconds.data(),
-                milliseconds.size(),
-                ".%03u",
-                static_cast<unsigned>(since_1970.count() % 1000));
-  return std::string(text.data(), size) + milliseconds.data() + "Z";
+  return format_rfc3339_ms(at.time_since_epoch() / std::chrono::milliseconds(1));
 }
 
 std::string json_text(const LogEntry& entry) {

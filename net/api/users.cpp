@@ -1,7 +1,7 @@
 #include "net/api/users.hpp"
 
-#include "core/duration.hpp"
 #include "core/json_writer.hpp"
+#include "core/time_format.hpp"
 #include "net/api/responses.hpp"
 #include "net/api/route_request.hpp"
 #include "net/auth/auth_edits.hpp"
@@ -134,7 +134,8 @@ json::object json_of(const std::string& name, const User& user) {
 json::object json_of(const std::string& id, const AccessToken& token) {
   json::object told = {{"id", id}, {"user", token.user}, {"from_login", token.of_login}};
   if (token.ends) {
-    told["expires_at"] = utc_text(token.ends->time_since_epoch() / std::chrono::milliseconds(1));
+    told["expires_at"] =
+        format_rfc3339_ms(token.ends->time_since_epoch() / std::chrono::milliseconds(1));
   }
   return told;
 }

@@ -1,5 +1,6 @@
 #include "net/tls/ca.hpp"
 
+#include "core/time_format.hpp"
 #include "net/tls/openssl.hpp"
 
 #include <openssl/err.h>
@@ -149,13 +150,7 @@ bool is_certifiable_host(const std::string& host) {
          (!name.empty() && !name.starts_with('.') && std::ranges::all_of(name, belongs));
 }
 
-std::string day_of(std::time_t time) {
-  std::tm day{};
-  gmtime_r(&time, &day);
-  std::array<char, 16> text{};
-  std::strftime(text.data(), text.size(), "%Y-%m-%d", &day);
-  return text.data();
-}
+std::string day_of(std::time_t time) { return format_date(time); }
 
 std::string near_end(std::time_t end, std::time_t now) {
   if (end <= now) {

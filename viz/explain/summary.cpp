@@ -1,7 +1,7 @@
 #include "viz/explain/summary.hpp"
 
-#include "core/duration.hpp"
 #include "core/json_writer.hpp"
+#include "core/time_format.hpp"
 #include "viz/timeline/timeline_builder.hpp"
 
 #include <algorithm>
@@ -64,7 +64,7 @@ story::Story story_of(Logs& logs) {
   return teller.ended();
 }
 
-std::string time_text(std::int64_t us) { return utc_text(us / 1000); }
+std::string time_text(std::int64_t us) { return format_rfc3339_ms(us / 1000); }
 
 std::string source_of(const Figures& figures) {
   std::vector<std::string> programs;

@@ -1,26 +1,12 @@
+#include "core/time_format.hpp"
 #include "viz/timeline/format.hpp"
 #include "viz/timeline/timeline.hpp"
-
-#include <array>
-#include <cstdio>
-#include <ctime>
 
 namespace graftd::viz::story {
 
 namespace {
 
 constexpr const char* indent = "         ";
-
-std::string clock_text(std::int64_t us) {
-  const std::time_t seconds = us / second;
-  std::tm parts{};
-  std::array<char, 16> text{};
-  if (::gmtime_r(&seconds, &parts) == nullptr ||
-      std::strftime(text.data(), text.size(), "%H:%M:%S", &parts) == 0) {
-    return "--:--:--";
-  }
-  return text.data();
-}
 
 std::string row_text(const Incident& incident, const Row& row) {
   std::string text = indent;
@@ -42,7 +28,8 @@ std::string to_text(const Text& text) {
 }
 
 std::string to_text(const Incident& incident) {
-  std::string text = clock_text(incident.from.from_us) + " " + to_text(incident.head) + "\n";
+  std::string text =
+      format_time_of_day(incident.from.from_us / second) + " " + to_text(incident.head) + "\n";
   for (const Text* line : {&incident.cost, &incident.cause}) {
     if (!line->empty()) {
       text += indent + to_text(*line) + "\n";

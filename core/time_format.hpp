@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+// Formats Unix times in UTC. The results do not depend on the locale or the time zone.
+
+namespace graftd {
+
+// Returns "2026-12-18".
+std::string format_date(std::int64_t unix_seconds);
+
+// Returns "21:18:06".
+std::string format_time_of_day(std::int64_t unix_seconds);
+
+// Returns "2026-12-18T21:18:06Z".
+std::string format_rfc3339(std::int64_t unix_seconds);
+
+// Returns "2026-12-18T21:18:06.912Z".
+std::string format_rfc3339_ms(std::int64_t unix_ms);
+
+}  // namespace graftd
