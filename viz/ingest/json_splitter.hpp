@@ -11,6 +11,11 @@ namespace graftd::viz {
 // them: the elements of an array, or values one after another (NDJSON, joined objects, or a single
 // one). Where the brackets of a value do not close, or it is too long, the rest of the body is
 // taken line by line, so that one broken value costs no other.
+//
+// This class matches brackets instead of using boost::json::stream_parser, because that parser
+// stops at the first error and cannot find the end of the bad value. Logstash sends a batch as an
+// array on one line, so one syntax error, invalid UTF-8 sequence or deeply nested value would lose
+// all later elements of the batch.
 class BodyElements {
  public:
   BodyElements(std::string_view body, std::size_t element_bytes_max);
