@@ -107,4 +107,10 @@ std::string scalar_text(const json::value* value) {
   return value->is_number() ? json::serialize(*value) : std::string();
 }
 
+json::value string_value(std::string_view text) { return json::string(valid_utf8(text)); }
+
+json::value string_or_null(std::string_view text) {
+  return text.empty() ? json::value() : string_value(text);
+}
+
 }  // namespace graftd::viz

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-// Looking into JSON that anybody may have written: nothing here throws, whatever the types are.
+// Helpers for reading untrusted JSON, which never throw on unexpected types, and for building JSON.
 
 namespace graftd::viz {
 
@@ -37,5 +37,23 @@ bool flag_of(const boost::json::object& object, std::string_view name);
 
 // Strings as they are, numbers and booleans as text, anything else empty.
 std::string scalar_text(const boost::json::value* value);
+
+// Boost.JSON serializes invalid UTF-8 unchanged, and a browser closes a WebSocket that delivers it.
+// Pass all text from logs and requests through these functions, which replace invalid bytes with
+// U+FFFD.
+boost::json::value string_value(std::string_view text);
+// Returns null if `text` is empty.
+boost::json::value string_or_null(std::string_view text);
+
+// Returns an array of `convert(item)` for each of `items`.
+template <class Items, class Convert>
+boost::json::array to_json_array(const Items& items, Convert convert) {
+  boost::json::array array;
+  array.reserve(items.size());
+  for (const auto& item : items) {
+    array.emplace_back(convert(item));
+  }
+  return array;
+}
 
 }  // namespace graftd::viz

@@ -1,12 +1,18 @@
 #include "viz/eventlog/health_json.hpp"
 
 #include "core/json_writer.hpp"
+#include "viz/json_value.hpp"
+
+#include <boost/json/serialize.hpp>
 
 #include <algorithm>
+#include <utility>
 
 namespace graftd::viz {
 
 namespace {
+
+namespace json = boost::json;
 
 constexpr std::string_view separator = " · ";
 
@@ -106,87 +112,67 @@ class Telling {
   std::int64_t now_us_;
 };
 
-// The name of a node; null for nobody.
-void append_node_name(std::string& out, const std::string& field, const std::string& value) {
-  if (value.empty()) {
-    out += ",\"" + field + "\":null";
-  } else {
-    append_field(out, field, value);
-  }
+json::object node_json(const NodeState& node, Alive alive) {
+  return {{"role", string_value(node.role)},
+          {"term", node.term},
+          {"commit", node.commit},
+          {"applied", node.applied},
+          {"last", node.last},
+          {"leader", string_or_null(node.leader)},
+          {"vote", string_or_null(node.vote)},
+          {"alive", name_of(alive)},
+          {"inc", node.incarnation},
+          {"inferred", node.inferred},
+          {"last_seen", static_cast<std::uint64_t>(node.last_seen_us)}};
 }
 
-void append_node(std::string& out, const NodeState& node, Alive alive) {
-  out += "{\"role\":";
-  append_ascii(out, node.role);
-  append_field(out, "term", node.term);
-  append_field(out, "commit", node.commit);
-  append_field(out, "applied", node.applied);
-  append_field(out, "last", node.last);
-  append_node_name(out, "leader", node.leader);
-  append_node_name(out, "vote", node.vote);
-  append_field(out, "alive", name_of(alive));
-  append_field(out, "inc", node.incarnation);
-  out += node.inferred ? ",\"inferred\":true" : ",\"inferred\":false";
-  append_field(out, "last_seen", static_cast<std::uint64_t>(node.last_seen_us));
-  out += '}';
+json::object fault_json(const FaultChange& fault) {
+  return {{"id", string_value(fault.id)},
+          {"kind", string_value(fault.kind)},
+          {"nodes", to_json_array(fault.nodes, string_value)},
+          {"text", string_value(fault.text)}};
 }
 
-void append_fault(std::string& out, const FaultChange& fault) {
-  out += "{\"id\":";
-  append_ascii(out, fault.id);
-  append_field(out, "kind", fault.kind);
-  out += ",\"nodes\":[";
-  append_list(out, fault.nodes, [&](const std::string& node) { append_ascii(out, node); });
-  out += ']';
-  append_field(out, "text", fault.text);
-  out += '}';
-}
-
-void append_counters(std::string& out, const Counters& counters) {
-  out += "{\"events\":";
-  append_number(out, counters.events);
-  append_field(out, "duplicates", counters.duplicates);
-  append_field(out, "malformed", counters.malformed);
-  append_field(out, "gaps", counters.gaps);
-  append_field(out, "late", counters.late);
+json::object counters_json(const Counters& counters) {
+  json::object object{{"events", counters.events},
+                      {"duplicates", counters.duplicates},
+                      {"malformed", counters.malformed},
+                      {"gaps", counters.gaps},
+                      {"late", counters.late}};
   if (counters.refused > 0) {
-    append_field(out, "refused", counters.refused);
+    object["refused"] = counters.refused;
   }
-  out += '}';
+  return object;
 }
 
-void append_violation(std::string& out, const Violation& violation) {
-  out += "{\"rule\":";
-  append_ascii(out, violation.rule);
-  append_field(out, "text", violation.text);
-  append_field(out, "n", violation.number);
-  out += '}';
+json::object violation_json(const Violation& violation) {
+  return {{"rule", string_value(violation.rule)},
+          {"text", string_value(violation.text)},
+          {"n", violation.number}};
 }
 
 }  // namespace
 
-std::string state_json(const View& view, std::int64_t now_us, const story::Story* story) {
+json::object state_object(const View& view, std::int64_t now_us, const story::Story* story) {
   const Telling telling(view, story, now_us);
-  std::string out = "{\"verdict\":{\"level\":";
-  append_ascii(out, story == nullptr ? "warn" : name_of(story->now.level));
-  append_field(out, "text", story == nullptr ? std::string() : telling.text());
-  out += '}';
-  append_node_name(out, "leader", telling.leader());
-  append_field(out, "term", highest(view, &NodeState::term));
-  append_field(out, "commit", highest(view, &NodeState::commit));
-  out += ",\"nodes\":{";
-  append_list(out, view.nodes(), [&](const auto& node) {
-    append_ascii(out, node.first);
-    out += ':';
-    append_node(out, node.second, telling.alive(node.first, node.second));
-  });
-  out += "},\"faults\":[";
-  append_list(out, view.faults(), [&](const FaultChange& fault) { append_fault(out, fault); });
-  out += "],\"counters\":";
-  append_counters(out, view.counters());
-  out += ",\"violations\":[";
-  append_list(out, view.violations(), [&](const Violation& it) { append_violation(out, it); });
-  return out + "]}";
+  json::object verdict{{"level", story == nullptr ? "warn" : name_of(story->now.level)},
+                       {"text", string_value(story == nullptr ? "" : telling.text())}};
+  json::object nodes;
+  for (const auto& [name, node] : view.nodes()) {
+    nodes[valid_utf8(name)] = node_json(node, telling.alive(name, node));
+  }
+  return {{"verdict", std::move(verdict)},
+          {"leader", string_or_null(telling.leader())},
+          {"term", highest(view, &NodeState::term)},
+          {"commit", highest(view, &NodeState::commit)},
+          {"nodes", std::move(nodes)},
+          {"faults", to_json_array(view.faults(), fault_json)},
+          {"counters", counters_json(view.counters())},
+          {"violations", to_json_array(view.violations(), violation_json)}};
+}
+
+std::string state_json(const View& view, std::int64_t now_us, const story::Story* story) {
+  return json::serialize(state_object(view, now_us, story));
 }
 
 }  // namespace graftd::viz

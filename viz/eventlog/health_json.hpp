@@ -3,6 +3,8 @@
 #include "viz/eventlog/cluster_view.hpp"
 #include "viz/timeline/timeline.hpp"
 
+#include <boost/json/object.hpp>
+
 #include <cstdint>
 #include <string>
 
@@ -11,5 +13,8 @@ namespace graftd::viz {
 // The whole state as the page gets it. Whether all is well, and who is there, it says in the words
 // of `story`; without one, as in the keyframes of a record, it has the figures alone.
 std::string state_json(const View& view, std::int64_t now_us, const story::Story* story = nullptr);
+
+// Returns the object that state_json() serializes, for embedding in a larger document.
+boost::json::object state_object(const View& view, std::int64_t now_us, const story::Story* story);
 
 }  // namespace graftd::viz

@@ -1,8 +1,9 @@
 #include "viz/explain/summary.hpp"
 
-#include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "viz/timeline/timeline_builder.hpp"
+
+#include <boost/json/object.hpp>
 
 #include <algorithm>
 #include <array>
@@ -134,26 +135,22 @@ std::string checks_of(const Logs& logs) {
          "Not checked: Raft log entries and stored data, which these logs do not contain.\n";
 }
 
-std::string checks_json(const Logs& logs) {
+boost::json::array checks_json(const Logs& logs) {
+  boost::json::array checks;
   if (checks_of(logs).empty()) {
-    return "[]";
+    return checks;
   }
-  std::string out = "[";
   for (std::size_t i = 0; i < rules; ++i) {
-    const bool looked = logs.looked().at(i) > 0;
-    out += i == 0 ? "{\"name\":" : ",{\"name\":";
-    append_ascii(out, name_of(static_cast<Rule>(i)));
-    append_field(out, "title", rule_texts.at(i));
-    append_field(out,
-                 "verdict",
-                 logs.broken().at(i) > 0 ? "violated"
-                 : looked                ? "holds"
-                                         : "unknown");
-    append_field(out, "count", logs.looked().at(i));
-    append_field(out, "missing", looked ? "" : "these logs lack the required information");
-    out += '}';
+    const bool checked = logs.looked().at(i) > 0;
+    const bool violated = logs.broken().at(i) > 0;
+    checks.push_back(boost::json::object{
+        {"name", name_of(static_cast<Rule>(i))},
+        {"title", rule_texts.at(i)},
+        {"verdict", violated ? "violated" : (checked ? "holds" : "unknown")},
+        {"count", logs.looked().at(i)},
+        {"missing", checked ? "" : "these logs lack the required information"}});
   }
-  return out + "]";
+  return checks;
 }
 
 }  // namespace graftd::viz::foreign

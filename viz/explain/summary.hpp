@@ -3,6 +3,8 @@
 #include "viz/explain/logs.hpp"
 #include "viz/timeline/timeline.hpp"
 
+#include <boost/json/array.hpp>
+
 #include <cstdint>
 #include <string>
 
@@ -21,7 +23,7 @@ std::string summary_of(const Logs& logs);
 std::string checks_of(const Logs& logs);
 // The same for programs, as vizor tells its own checks (docs/reference/invariants.md). An empty
 // list when nothing was looked at.
-std::string checks_json(const Logs& logs);
+boost::json::array checks_json(const Logs& logs);
 
 // "2026-12-18T21:17:37.350Z"
 std::string time_text(std::int64_t us);

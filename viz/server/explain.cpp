@@ -1,14 +1,17 @@
 #include "viz/server/explain.hpp"
 
-#include "core/json_writer.hpp"
 #include "net/worker.hpp"
 #include "viz/check/checker.hpp"
 #include "viz/eventlog/event_log.hpp"
 #include "viz/explain/logs.hpp"
 #include "viz/explain/summary.hpp"
+#include "viz/json_value.hpp"
 #include "viz/server/state.hpp"
+#include "viz/timeline/json.hpp"
 
 #include <boost/asio/post.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <algorithm>
 #include <stdexcept>
@@ -128,16 +131,16 @@ std::string explain_files(const std::vector<DroppedFile>& files, std::int64_t no
   checker.finish();
   const bool is_own = checker.events() > 0 && left_out == 0;
   left_out += number - static_cast<std::uint64_t>(std::count(events.begin(), events.end(), '\n'));
-  std::string answer = "{\"source\":";
-  append_json_string(answer, source_of(logs.figures()));
-  answer += ",\"story\":" + to_json(story);
-  answer += ",\"checks\":" + (is_own ? checks_json(checker, number) : checks_json(logs));
-  append_field(answer, "lines", logs.figures().lines);
-  append_field(answer, "unparsed", logs.figures().not_understood);
-  append_field(answer, "left_out", left_out);
-  answer += ",\"summary\":";
-  append_json_string(answer, summary_of(logs) + checks_of(logs));
-  return answer + "}\n" + events;
+  const boost::json::object answer{{"source", string_value(source_of(logs.figures()))},
+                                   {"story", to_json_object(story)},
+                                   {"checks",
+                                    is_own ? boost::json::parse(checks_json(checker, number))
+                                           : boost::json::value(checks_json(logs))},
+                                   {"lines", logs.figures().lines},
+                                   {"unparsed", logs.figures().not_understood},
+                                   {"left_out", left_out},
+                                   {"summary", string_value(summary_of(logs) + checks_of(logs))}};
+  return boost::json::serialize(answer) + "\n" + events;
 }
 
 void VizorServer::State::explain(HttpRequest request, const HttpRespond& respond) {

@@ -2,10 +2,15 @@
 
 #include "core/json_writer.hpp"
 #include "net/metrics/text.hpp"
+#include "viz/eventlog/health_json.hpp"
 #include "viz/eventlog/journal.hpp"
+#include "viz/json_value.hpp"
 #include "viz/server/state.hpp"
 
 #include <boost/asio/post.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_from.hpp>
 
 #include <algorithm>
 #include <array>
@@ -17,6 +22,8 @@
 namespace graftd::viz {
 
 namespace {
+
+namespace json = boost::json;
 
 using State = VizorServer::State;
 
@@ -81,6 +88,10 @@ std::optional<std::uint64_t> query_number(const HttpRequest& request,
                                                                     : std::nullopt;
 }
 
+HttpResponse ok_response(const json::object& body) {
+  return json_response(200, json::serialize(body));
+}
+
 HttpResponse busy() {
   HttpResponse response = json_error(
       429, "busy", "vizor's queue is full; retry in a second", {.leader = {}, .retryable = true});
@@ -97,15 +108,15 @@ HttpResponse answer_of(const Intake& intake) {
   if (intake.empty) {
     return {.status = 204, .headers = {}, .body = {}};
   }
-  std::string body = "{\"accepted\":" + std::to_string(intake.accepted) +
-                     ",\"duplicate\":" + std::to_string(intake.duplicate) +
-                     ",\"malformed\":" + std::to_string(intake.malformed);
+  json::object body{{"accepted", intake.accepted},
+                    {"duplicate", intake.duplicate},
+                    {"malformed", intake.malformed}};
   if (intake.refused > 0) {
-    body += ",\"refused\":" + std::to_string(intake.refused) +
-            ",\"message\":\"vizor shows at most " + std::to_string(Ingest::members_max) +
-            " nodes; events from other nodes are counted and dropped\"";
+    body["refused"] = intake.refused;
+    body["message"] = "vizor shows at most " + std::to_string(Ingest::members_max) +
+                      " nodes; events from other nodes are counted and dropped";
   }
-  return json_response(200, body + "}");
+  return ok_response(body);
 }
 
 // Not what is written, which may be a secret.
@@ -171,29 +182,29 @@ void VizorServer::State::handle(HttpRequest request, HttpRespond respond) {
 // ---- Handlers ----
 
 HttpResponse VizorServer::State::status() const {
-  const std::int64_t now_us = clock.now_us();
   const Journal& journal = record.journal();
-  std::string body = "{\"run\":\"" + run + "\",\"uptime_s\":";
-  append_number(body, (now_us - started_us) / us_per_s);
-  body += ",\"journal\":{\"first\":" + std::to_string(journal.first()) +
-          ",\"next\":" + std::to_string(journal.next()) +
-          ",\"bytes\":" + std::to_string(journal.bytes()) +
-          ",\"events_max\":" + std::to_string(options.journal.events_max) +
-          ",\"bytes_max\":" + std::to_string(options.journal.bytes_max) +
-          "},\"queued_bodies\":" + std::to_string(worker->bodies()) +
-          ",\"reorder_buffer\":" + std::to_string(record.unsettled()) +
-          ",\"pages\":" + std::to_string(pages.size()) + ",\"last_malformed\":";
-  append_ascii(body, worker->last_malformed());
-  body += ",\"state\":" + record.state(shown_us()) + "}";
-  return json_response(200, std::move(body));
+  const std::int64_t at_us = shown_us();
+  const story::Story timeline = record.story(at_us);
+  return ok_response({{"run", run},
+                      {"uptime_s", (clock.now_us() - started_us) / us_per_s},
+                      {"journal",
+                       {{"first", journal.first()},
+                        {"next", journal.next()},
+                        {"bytes", journal.bytes()},
+                        {"events_max", options.journal.events_max},
+                        {"bytes_max", options.journal.bytes_max}}},
+                      {"queued_bodies", worker->bodies()},
+                      {"reorder_buffer", record.unsettled()},
+                      {"pages", pages.size()},
+                      {"last_malformed", string_value(worker->last_malformed())},
+                      {"state", state_object(record.view(), at_us, &timeline)}});
 }
 
 HttpResponse VizorServer::State::checks() const {
   const Checker& checker = record.checker();
-  std::string body = "{\"verdict\":\"" + std::string(check::name_of(checker.verdict())) +
-                     "\",\"events\":" + std::to_string(checker.events()) +
-                     ",\"checks\":" + checks_json(checker, record.journal().next()) + "}";
-  return json_response(200, std::move(body));
+  return ok_response({{"verdict", check::name_of(checker.verdict())},
+                      {"events", checker.events()},
+                      {"checks", json::parse(checks_json(checker, record.journal().next()))}});
 }
 
 HttpResponse VizorServer::State::story(const HttpRequest& request) const {
@@ -264,18 +275,10 @@ HttpResponse VizorServer::State::found(const HttpRequest& request) const {
       request.query_value("before")
           ? search_back(record.journal(), *text, *before, *count, search_bytes_max, type)
           : search(record.journal(), *text, *from, *count, search_bytes_max);
-  std::string body = "{\"numbers\":[";
-  for (std::size_t i = 0; i < matches.numbers.size(); ++i) {
-    body += i > 0 ? "," : "";
-    append_number(body, matches.numbers[i]);
-  }
-  body += "],\"next\":";
-  append_number(body, matches.next);
-  body += ",\"first\":";
-  append_number(body, record.journal().first());
-  body += ",\"end\":";
-  append_number(body, record.journal().next());
-  return json_response(200, body + "}");
+  return ok_response({{"numbers", json::value_from(matches.numbers)},
+                      {"next", matches.next},
+                      {"first", record.journal().first()},
+                      {"end", record.journal().next()}});
 }
 
 HttpResponse VizorServer::State::bins(const HttpRequest& request) const {
@@ -294,27 +297,17 @@ HttpResponse VizorServer::State::bins(const HttpRequest& request) const {
       request.query_value("all")
           ? histogram_of_all(record.journal(), *count)
           : histogram(record.journal(), static_cast<std::int64_t>(*width_ms) * us_per_ms, *count);
-  std::string body = "{\"begin_us\":";
-  append_number(body, counted.begin_us);
-  body += ",\"width_us\":";
-  append_number(body, counted.width_us);
-  body += ",\"bins\":[";
-  for (std::size_t i = 0; i < counted.bins.size(); ++i) {
-    body += i > 0 ? ",{" : "{";
-    for (auto type = counted.bins[i].begin(); type != counted.bins[i].end(); ++type) {
-      body += type != counted.bins[i].begin() ? "," : "";
-      append_ascii(body, type->first);
-      body += ":";
-      append_number(body, type->second);
+  const auto bin_json = [](const auto& counts_by_type) {
+    json::object bin;
+    for (const auto& [type, number] : counts_by_type) {
+      bin[valid_utf8(type)] = number;
     }
-    body += "}";
-  }
-  body += "],\"starts\":[";
-  for (std::size_t i = 0; i < counted.starts.size(); ++i) {
-    body += i > 0 ? "," : "";
-    append_number(body, counted.starts[i]);
-  }
-  return json_response(200, body + "]}");
+    return bin;
+  };
+  return ok_response({{"begin_us", counted.begin_us},
+                      {"width_us", counted.width_us},
+                      {"bins", to_json_array(counted.bins, bin_json)},
+                      {"starts", json::value_from(counted.starts)}});
 }
 
 HttpResponse VizorServer::State::metrics() const {

@@ -7,6 +7,8 @@
 #include "viz/server/state.hpp"
 
 #include <boost/asio/post.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <random>
 #include <utility>
@@ -246,9 +248,10 @@ void VizorServer::State::open_page(std::unique_ptr<WebSocket> socket) {
     return;  // revoked during the handshake
   }
   if (pages.size() >= options.pages_max) {
-    socket->send_text("{\"type\":\"error\",\"message\":\"vizor already serves " +
-                      std::to_string(options.pages_max) +
-                      " web UI clients, which is the limit; close another tab and reload\"}");
+    const std::string message = "vizor already serves " + std::to_string(options.pages_max) +
+                                " web UI clients, which is the limit; close another tab and reload";
+    socket->send_text(
+        boost::json::serialize(boost::json::object{{"type", "error"}, {"message", message}}));
     socket->close();
     return;
   }

@@ -31,6 +31,8 @@ std::optional<Greeting> parse_greeting(std::string_view text) {
                   .after = number_of(value->get_object(), "after")};
 }
 
+// Messages are built by appending, not with Boost.JSON, because they embed events and keyframes
+// that are already serialized.
 void append_label(std::string& out, std::string_view name, std::uint64_t value) {
   out += ",\"";
   out += name;

@@ -1,6 +1,9 @@
 #include "viz/server/timeline_delta.hpp"
 
-#include "core/json_writer.hpp"
+#include "viz/json_value.hpp"
+#include "viz/timeline/json.hpp"
+
+#include <boost/json/serialize.hpp>
 
 #include <algorithm>
 #include <set>
@@ -71,16 +74,17 @@ std::string StoryNews::since(std::uint64_t known) const {
   std::erase_if(news.incidents, [&](const story::Incident& incident) {
     return incidents_.at(incident.id).version <= known;
   });
-  std::string message = "{\"type\":\"story\",\"gone\":[";
-  bool first = true;
+  boost::json::array gone;
   for (const auto& [id, version] : gone_) {
     if (version > known && known > 0) {
-      message += first ? "" : ",";
-      append_json_string(message, id);
-      first = false;
+      gone.push_back(string_value(id));
     }
   }
-  return message + "]," + to_json(news).substr(1);
+  boost::json::object message{{"type", "story"}, {"gone", std::move(gone)}};
+  for (auto& field : to_json_object(news)) {
+    message[field.key()] = std::move(field.value());
+  }
+  return boost::json::serialize(message);
 }
 
 }  // namespace graftd::viz

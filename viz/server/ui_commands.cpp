@@ -1,10 +1,10 @@
 #include "viz/server/ui_commands.hpp"
 
 #include "core/host_port.hpp"
-#include "core/json_writer.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <algorithm>
 #include <array>
@@ -139,13 +139,9 @@ CommandOrRefusal read_page_command(std::string_view body,
 }
 
 std::string to_json(const CommandOutcome& outcome) {
-  std::string out = "{\"command\":";
-  append_ascii(out, outcome.command);
-  out += ",\"exit\":";
-  append_number(out, std::int64_t{outcome.exit});
-  out += ",\"output\":";
-  append_ascii(out, outcome.said);
-  return out + "}";
+  return json::serialize(json::object{{"command", string_value(outcome.command)},
+                                      {"exit", outcome.exit},
+                                      {"output", string_value(outcome.said)}});
 }
 
 }  // namespace graftd::viz

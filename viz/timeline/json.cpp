@@ -1,11 +1,16 @@
-#include "core/json_writer.hpp"
-#include "viz/timeline/timeline.hpp"
+#include "viz/timeline/json.hpp"
+
+#include "viz/json_value.hpp"
+
+#include <boost/json/serialize.hpp>
 
 #include <array>
 
 namespace graftd::viz::story {
 
 namespace {
+
+namespace json = boost::json;
 
 constexpr std::array<std::string_view, 3> level_names = {"ok", "warn", "bad"};
 constexpr std::array<std::string_view, 7> state_names = {
@@ -18,179 +23,118 @@ std::string_view name_in(const Names& names, Choice choice) {
   return names.at(static_cast<std::size_t>(choice));
 }
 
-void append_time(std::string& out, std::string_view name, std::int64_t value) {
-  out += ",\"" + std::string(name) + "\":";
-  append_number(out, value);
-}
-
-void append_if(std::string& out, std::string_view name, bool holds) {
-  out += holds ? ",\"" + std::string(name) + "\":true" : "";
-}
-
-void append_names(std::string& out, const std::vector<std::string>& names) {
-  out += '[';
-  append_list(out, names, [&](const std::string& name) { append_json_string(out, name); });
-  out += ']';
-}
-
-void append_part(std::string& out, const Part& part) {
-  if (part.proof.empty() && part.term == 0 && !part.strong) {
-    append_json_string(out, part.text);
-    return;
+void set_if_true(json::object& object, std::string_view key, bool flag) {
+  if (flag) {
+    object[key] = true;
   }
-  out += "{\"t\":";
-  append_json_string(out, part.text);
+}
+
+json::value part_json(const Part& part) {
+  if (part.proof.empty() && part.term == 0 && !part.strong) {
+    return string_value(part.text);
+  }
+  json::object object{{"t", string_value(part.text)}};
   if (!part.proof.empty()) {
-    out += ",\"ids\":";
-    append_names(out, part.proof);
+    object["ids"] = to_json_array(part.proof, string_value);
   }
   if (part.term != 0) {
-    append_field(out, "term", part.term);
+    object["term"] = part.term;
   }
-  append_if(out, "strong", part.strong);
-  out += '}';
+  set_if_true(object, "strong", part.strong);
+  return object;
 }
 
-void append_text(std::string& out, const Text& text) {
-  out += '[';
-  append_list(out, text, [&](const Part& part) { append_part(out, part); });
-  out += ']';
-}
+json::array text_json(const Text& text) { return to_json_array(text, part_json); }
 
-void append_text(std::string& out, std::string_view name, const Text& text) {
+void set_unless_empty(json::object& object, std::string_view key, const Text& text) {
   if (!text.empty()) {
-    out += ",\"" + std::string(name) + "\":";
-    append_text(out, text);
+    object[key] = text_json(text);
   }
 }
 
-void append_states(std::string& out, std::string_view name, const States& states) {
-  out += ",\"" + std::string(name) + "\":[";
-  append_list(out, states, [&](const MemberState& state) {
-    out += "{\"role\":";
-    append_ascii(out, name_in(state_names, state.is));
-    append_field(out, "term", state.term);
-    append_if(out, "partitioned", state.cut_off);
-    append_if(out, "paused", state.stands_still);
-    out += '}';
-  });
-  out += ']';
+json::object member_state_json(const MemberState& state) {
+  json::object object{{"role", name_in(state_names, state.is)}, {"term", state.term}};
+  set_if_true(object, "partitioned", state.cut_off);
+  set_if_true(object, "paused", state.stands_still);
+  return object;
 }
 
-void append_votes(std::string& out, const Row& row) {
-  if (row.votes.empty()) {
-    return;
+json::object row_json(const Row& row) {
+  json::object object{{"at", row.at.from_us},
+                      {"to", row.at.to_us},
+                      {"icon", name_in(mark_names, row.mark)},
+                      {"member", string_value(row.member)}};
+  set_unless_empty(object, "text", row.text);
+  set_unless_empty(object, "why", row.why);
+  set_if_true(object, "likely", row.likely);
+  if (!row.votes.empty()) {
+    object["votes"] = to_json_array(row.votes, [](const auto& vote) {
+      return json::array{string_value(vote.first), vote.second};
+    });
   }
-  out += ",\"votes\":[";
-  append_list(out, row.votes, [&](const auto& vote) {
-    out += '[';
-    append_json_string(out, vote.first);
-    out += vote.second ? ",true]" : ",false]";
-  });
-  out += ']';
+  object["states"] = to_json_array(row.states, member_state_json);
+  set_unless_empty(object, "until_next", row.until_next);
+  set_if_true(object, "writes_unavailable", row.unserved);
+  return object;
 }
 
-void append_row(std::string& out, const Row& row) {
-  out += "{\"at\":";
-  append_number(out, row.at.from_us);
-  append_time(out, "to", row.at.to_us);
-  append_field(out, "icon", name_in(mark_names, row.mark));
-  append_field(out, "member", row.member);
-  append_text(out, "text", row.text);
-  append_text(out, "why", row.why);
-  append_if(out, "likely", row.likely);
-  append_votes(out, row);
-  append_states(out, "states", row.states);
-  append_text(out, "until_next", row.until_next);
-  append_if(out, "writes_unavailable", row.unserved);
-  out += '}';
-}
-
-void append_leader(std::string& out, const std::string& leader) {
-  if (leader.empty()) {
-    out += ",\"leader\":null";
-  } else {
-    append_field(out, "leader", leader);
-  }
-}
-
-void append_incident(std::string& out, const Incident& incident) {
-  out += "{\"id\":";
-  append_json_string(out, incident.id);
-  append_time(out, "from", incident.from.from_us);
-  if (incident.to) {
-    append_time(out, "to", incident.to->to_us);
-  } else {
-    out += ",\"to\":null";
-  }
-  append_field(out, "kind", incident.kind);
-  append_field(out, "level", name_of(incident.level));
-  append_text(out, "title", incident.head);
-  append_text(out, "impact", incident.cost);
-  append_text(out, "cause", incident.cause);
-  append_if(out, "likely", incident.likely);
-  out += ",\"members\":";
-  append_names(out, incident.members);
-  append_leader(out, incident.leader);
-  append_field(out, "term", incident.term);
+json::object incident_json(const Incident& incident) {
+  json::object object{{"id", string_value(incident.id)},
+                      {"from", incident.from.from_us},
+                      {"to", incident.to ? json::value(incident.to->to_us) : json::value()},
+                      {"kind", string_value(incident.kind)},
+                      {"level", name_of(incident.level)}};
+  set_unless_empty(object, "title", incident.head);
+  set_unless_empty(object, "impact", incident.cost);
+  set_unless_empty(object, "cause", incident.cause);
+  set_if_true(object, "likely", incident.likely);
+  object["members"] = to_json_array(incident.members, string_value);
+  object["leader"] = string_or_null(incident.leader);
+  object["term"] = incident.term;
   if (incident.no_writes_us) {
-    append_time(out, "no_writes_ms", *incident.no_writes_us / 1000);
+    object["no_writes_ms"] = *incident.no_writes_us / 1000;
   }
-  append_states(out, "before", incident.before);
-  out += ",\"steps\":[";
-  append_list(out, incident.rows, [&](const Row& row) { append_row(out, row); });
-  out += "]}";
+  object["before"] = to_json_array(incident.before, member_state_json);
+  object["steps"] = to_json_array(incident.rows, row_json);
+  return object;
 }
 
-void append_now(std::string& out, const Now& now) {
-  out += "{\"at\":";
-  append_number(out, now.at_us);
-  append_field(out, "level", name_of(now.level));
-  out += ",\"title\":[";
-  append_list(out, now.head, [&](const Text& sentence) { append_text(out, sentence); });
-  out += ']';
-  append_text(out, "facts", now.facts);
-  append_states(out, "states", now.states);
-  out += '}';
+json::object now_json(const Now& now) {
+  json::object object{{"at", now.at_us},
+                      {"level", name_of(now.level)},
+                      {"title", to_json_array(now.head, text_json)}};
+  set_unless_empty(object, "facts", now.facts);
+  object["states"] = to_json_array(now.states, member_state_json);
+  return object;
 }
 
-void append_span(std::string& out, std::int64_t from_us, std::int64_t to_us) {
-  out += "{\"from\":";
-  append_number(out, from_us);
-  append_time(out, "to", to_us);
+json::object leadership_json(const Reign& period) {
+  return {{"from", period.from_us},
+          {"to", period.to_us},
+          {"leader", string_or_null(period.leader)},
+          {"term", period.term}};
+}
+
+json::object healthy_period_json(const Quiet& period) {
+  json::object object{{"from", period.from_us}, {"to", period.to_us}};
+  set_unless_empty(object, "text", period.text);
+  return object;
 }
 
 }  // namespace
 
 std::string_view name_of(Level level) { return name_in(level_names, level); }
 
-std::string to_json(const Incident& incident) {
-  std::string out;
-  append_incident(out, incident);
-  return out;
+json::object to_json_object(const Story& story) {
+  return {{"members", to_json_array(story.members, string_value)},
+          {"now", now_json(story.now)},
+          {"leaders", to_json_array(story.reign, leadership_json)},
+          {"incidents", to_json_array(story.incidents, incident_json)},
+          {"healthy_periods", to_json_array(story.quiet, healthy_period_json)}};
 }
 
-std::string to_json(const Story& story) {
-  std::string out = "{\"members\":";
-  append_names(out, story.members);
-  out += ",\"now\":";
-  append_now(out, story.now);
-  out += ",\"leaders\":[";
-  append_list(out, story.reign, [&](const Reign& reign) {
-    append_span(out, reign.from_us, reign.to_us);
-    append_leader(out, reign.leader);
-    append_field(out, "term", reign.term);
-    out += '}';
-  });
-  out += "],\"incidents\":[";
-  append_list(out, story.incidents, [&](const Incident& it) { append_incident(out, it); });
-  out += "],\"healthy_periods\":[";
-  append_list(out, story.quiet, [&](const Quiet& quiet) {
-    append_span(out, quiet.from_us, quiet.to_us);
-    append_text(out, "text", quiet.text);
-    out += '}';
-  });
-  return out + "]}";
-}
+std::string to_json(const Incident& incident) { return json::serialize(incident_json(incident)); }
+
+std::string to_json(const Story& story) { return json::serialize(to_json_object(story)); }
 
 }  // namespace graftd::viz::story

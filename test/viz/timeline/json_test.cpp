@@ -40,4 +40,12 @@ TEST_CASE("In JSON plain text is a string, and what leads somewhere an object") 
   CHECK(first.at_pointer("/steps/0/states/0/partitioned") == true);
 }
 
+TEST_CASE("JSON keeps the order of its keys and replaces invalid UTF-8") {
+  const Story story{.members = {"a\xff"}, .now = {.at_us = 1}};
+  CHECK(to_json(story) ==
+        "{\"members\":[\"a\xef\xbf\xbd\"],"
+        R"("now":{"at":1,"level":"ok","title":[],"states":[]},)"
+        R"("leaders":[],"incidents":[],"healthy_periods":[]})");
+}
+
 }  // namespace graftd::viz::story

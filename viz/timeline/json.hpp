@@ -1,0 +1,13 @@
+#pragma once
+
+#include "viz/timeline/timeline.hpp"
+
+#include <boost/json/object.hpp>
+
+namespace graftd::viz::story {
+
+// Returns the object that to_json() serializes, for embedding in a larger document. The format is
+// described in viz/timeline/timeline.hpp.
+boost::json::object to_json_object(const Story& story);
+
+}  // namespace graftd::viz::story
