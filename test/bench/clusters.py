@@ -40,8 +40,8 @@ class Cluster:
     def __init__(self, name, count=3):
         self.name = name
         self.directory = tempfile.mkdtemp(prefix=f"bench-{name}-")
-        self.http = [Ports.take() for _ in range(count)]
-        self.raft = [Ports.take() for _ in range(count)]
+        self.http = [Ports.allocate() for _ in range(count)]
+        self.raft = [Ports.allocate() for _ in range(count)]
         self.processes = [None] * count
         self.logs = [open(os.path.join(self.directory, f"log{n}"), "ab") for n in range(count)]
 
@@ -141,8 +141,8 @@ class Graftd(Cluster):
     def add(self):
         """One more node; its number."""
         node = len(self.http)
-        self.http.append(Ports.take())
-        self.raft.append(Ports.take())
+        self.http.append(Ports.allocate())
+        self.raft.append(Ports.allocate())
         self.processes.append(None)
         self.logs.append(open(os.path.join(self.directory, f"log{node}"), "ab"))
         self.start(node)

@@ -32,7 +32,7 @@ class ApiServer:
     """A context manager. Each thread that asks has a connection of its own."""
 
     def __init__(self, cluster, *flags):
-        self.port = Ports.take()
+        self.port = Ports.allocate()
         self.folder = os.path.join(cluster.directory, f"kube-{self.port}")
         self.token = secrets.token_hex(16)
         self.own = threading.local()

@@ -30,7 +30,7 @@ class Patroni:
 
     def __init__(self, name, cluster):
         self.name = name
-        self.port = Ports.take()
+        self.port = Ports.allocate()
         self.folder = tempfile.mkdtemp(prefix="graftd-patroni-")
         if USER:
             shutil.chown(self.folder, USER)
@@ -41,7 +41,7 @@ class Patroni:
                                             stdout=log, stderr=log)
 
     def settings(self, cluster):
-        rest, sql = f"127.0.0.1:{Ports.take()}", f"127.0.0.1:{self.port}"
+        rest, sql = f"127.0.0.1:{Ports.allocate()}", f"127.0.0.1:{self.port}"
         return {"scope": "shop", "name": self.name, "etcd3": {"hosts": cluster.endpoints()},
                 "restapi": {"listen": rest, "connect_address": rest}, "watchdog": {"mode": "off"},
                 "bootstrap": {"dcs": {"ttl": TTL_S, "loop_wait": 2, "retry_timeout": 6}},

@@ -31,7 +31,7 @@ class Backups(unittest.TestCase):
     def test_it_has_all_keys_of_one_moment_while_others_write(self):
         for first in range(0, 3000, 1000):
             pairs = {f"k{number:05}": "old" for number in range(first, first + 1000)}
-            self.cluster.nodes[0].ask("POST", "/key", json.dumps(pairs))
+            self.cluster.nodes[0].request("POST", "/key", json.dumps(pairs))
         self.cluster.client("put", "-ttl", "1h", "tied", "x")
         load = subprocess.Popen([graftd(), "client", "-endpoints", self.cluster.endpoints(), "bench",
                                  "-connections", "16", "-duration", "2s", "-keys", "100",
@@ -47,18 +47,18 @@ class Backups(unittest.TestCase):
         self.assertEqual(node.client("-o", "json", "get", "-prefix", "").stdout, then.stdout)
         self.assertGreater(then.stdout.count(b"\n"), 3001)
         self.assertGreater(node.status()["revision"], revision)
-        self.assertEqual(len(node.ask("GET", "/v1/leases").json()["leases"]), 1)
+        self.assertEqual(len(node.request("GET", "/v1/leases").json()["leases"]), 1)
 
     def test_that_of_a_follower_has_what_was_just_written_and_needs_no_leader(self):
         leader = self.cluster.wait_leader()
         follower, other = (node for node in self.cluster.nodes if node is not leader)
         for number in range(20):
             mark = f"mark-{number:02}".encode()
-            self.assertEqual(follower.ask("PUT", "/v1/kv/k", mark).status, 200)
-            self.assertIn(mark, follower.ask("GET", "/v1/snapshot").body)
+            self.assertEqual(follower.request("PUT", "/v1/kv/k", mark).status, 200)
+            self.assertIn(mark, follower.request("GET", "/v1/snapshot").body)
         leader.kill()
         other.kill()
-        self.assertIn(mark, follower.ask("GET", "/v1/snapshot").body)
+        self.assertIn(mark, follower.request("GET", "/v1/snapshot").body)
 
     def test_the_new_cluster_is_another_one_and_takes_members(self):
         self.cluster.client("put", "a", "1")
@@ -89,7 +89,7 @@ class Backups(unittest.TestCase):
         wait_until("it leads", first.is_leader)
         second.start(*peers)
         wait_until("both vote", lambda: second.status() and second.status()["voter"])
-        told = second.ask("GET", "/v1/members?level=local").json()["members"]
+        told = second.request("GET", "/v1/members?level=local").json()["members"]
         self.assertEqual({one["id"]: one["raft_address"] for one in told},
                          {one.id: f"127.0.0.1:{one.raft_port}" for one in (first, second)})
 

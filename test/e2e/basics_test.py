@@ -31,14 +31,14 @@ class Basics(unittest.TestCase):
     def test_several_pairs_are_one_write_and_nothing_is_written_by_a_wrong_one(self):
         with Cluster(3) as cluster:
             node = cluster.start().nodes[1]
-            written = node.ask("POST", "/key", '{"a":"1","b":"2"}')
+            written = node.request("POST", "/key", '{"a":"1","b":"2"}')
             self.assertEqual(written.status, 200)
             for key in ("a", "b"):
-                read = node.ask("GET", f"/v1/kv/{key}")
+                read = node.request("GET", f"/v1/kv/{key}")
                 self.assertEqual(read.headers["X-Graftd-Revision"],
                                  written.headers["X-Graftd-Revision"])
             for body in ('{"c":1}', '{"c":"1","d":null}', "[]", "", "{", '"x"'):
-                refused = node.ask("POST", "/key", body)
+                refused = node.request("POST", "/key", body)
                 self.assertEqual((refused.status, refused.error_code), (400, "bad_request"), body)
             self.assertEqual(node.get("c").status, 404)
             self.assertEqual(node.get("b").json(), {"b": "2"})
@@ -48,9 +48,9 @@ class Basics(unittest.TestCase):
             cluster.start()
             first, second, third = cluster.nodes
             first.put("gone", "1")
-            self.assertEqual(second.ask("DELETE", "/key/gone").status, 200)
+            self.assertEqual(second.request("DELETE", "/key/gone").status, 200)
             self.assertEqual(third.get("gone").status, 404)
-            self.assertEqual(third.ask("DELETE", "/key/gone").status, 200)
+            self.assertEqual(third.request("DELETE", "/key/gone").status, 200)
 
     def test_all_nodes_restart_and_nothing_is_forgotten(self):
         with Cluster(3) as cluster:
@@ -82,7 +82,7 @@ class Basics(unittest.TestCase):
             cluster.nodes[0].kill()
             cluster.nodes[1].kill()
             self.assertIn(last.put("user", "other", timeout=1.5).status, (503, 504))
-            self.assertIn(last.ask("GET", "/key/user?timeout=500ms").status, (503, 504))
+            self.assertIn(last.request("GET", "/key/user?timeout=500ms").status, (503, 504))
             self.assertEqual(last.get("user", level="local").json(), {"user": "kj"})
 
 
@@ -133,7 +133,7 @@ class Join(unittest.TestCase):
         with Cluster(3) as cluster:
             cluster.start()
             body = json.dumps({"id": "ghost", "addr": "127.0.0.1:1"})
-            answer = cluster.nodes[0].ask("POST", "/join?timeout=500ms", body)
+            answer = cluster.nodes[0].request("POST", "/join?timeout=500ms", body)
             self.assertEqual(answer.status, 504, answer.body)
             self.assertIn("server ghost is now a member", answer.json()["error"]["message"])
             voters = [m["id"] for m in cluster.members() if m["role"] == "voter"]

@@ -45,7 +45,7 @@ def greet(node, frame):
 
 def is_ready(node, path="/readyz"):
     try:
-        return node.ask("GET", path).status == 200
+        return node.request("GET", path).status == 200
     except OSError:
         return False
 
@@ -68,9 +68,9 @@ class OtherClusters(unittest.TestCase):
                 node.start("-join", join)
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
             first = cluster.nodes[0]
-            wait_until("told", lambda: "where it stays" in first.errors())
+            wait_until("told", lambda: "where it stays" in first.stderr())
             self.assertEqual(len(cluster.alive()), 3)
-            self.assertEqual(first.errors().count("where it stays"), 1)
+            self.assertEqual(first.stderr().count("where it stays"), 1)
             self.assertEqual(len(other.members()), 1)
 
 
@@ -100,8 +100,8 @@ class Strangers(unittest.TestCase):
             cluster.wait_leader()
             self.assertTrue(greet(node, call_of_a_stranger(node)))
             self.assertEqual(node.get("a").json(), {"a": "1"})
-            wait_until("told", lambda: "and both keep running" in node.errors())
-            self.assertNotIn("delete", node.errors())
+            wait_until("told", lambda: "and both keep running" in node.stderr())
+            self.assertNotIn("delete", node.stderr())
 
     def test_what_a_stranger_says_of_addresses_breaks_no_link(self):
         with Cluster(3) as cluster, socket.create_server(("127.0.0.1", 0)) as nobody:
@@ -132,7 +132,7 @@ class Strangers(unittest.TestCase):
                 with socket.create_connection(("127.0.0.1", leader.raft_port), 5) as link:
                     link.sendall(call)
                     self.assertTrue(link.recv(4096))
-                    wait_until("refused", lambda: "this process is superseded" in victim.errors())
+                    wait_until("refused", lambda: "this process is superseded" in victim.stderr())
                 wait_until("linked again", lambda: any(
                     one["id"] == victim.id and one["reachable"] for one in cluster.members()))
                 self.assertEqual(victim.put("still", victim.id).status, 200)
@@ -167,7 +167,7 @@ class Alone(unittest.TestCase):
                 node.start()
             for _ in range(2):
                 self.assertEqual(founder.process.wait(15), 4)
-                self.assertIn("the new cluster has accepted writes", founder.errors())
+                self.assertIn("the new cluster has accepted writes", founder.stderr())
                 founder.start()
             self.assertEqual(founder.process.wait(15), 4)
             founder.start("-force-new-cluster")
@@ -175,7 +175,7 @@ class Alone(unittest.TestCase):
             self.assertEqual(founder.get("mine").json(), {"mine": "1"})
             founder.terminate()
             founder.start()
-            wait_until("the others call", lambda: "and both keep running" in founder.errors())
+            wait_until("the others call", lambda: "and both keep running" in founder.stderr())
             time.sleep(1.5)  # they call twice a second
             self.assertEqual(len(cluster.alive()), 3)
 
@@ -186,12 +186,12 @@ class Alone(unittest.TestCase):
             stranger = strangers.nodes[0]
             stranger.id = "node3"
             stranger.start("-join", http_addresses([founder]))
-            wait_until("joined", lambda: len(founder.ask("GET", "/v1/members").json()["members"]) == 2)
+            wait_until("joined", lambda: len(founder.request("GET", "/v1/members").json()["members"]) == 2)
             self.assertEqual(founder.put("mine", "1").status, 200)
             for node in others:
                 node.start()
             self.assertEqual(founder.process.wait(15), 4)
-            self.assertIn("has other members, but fewer", founder.errors())
+            self.assertIn("has other members, but fewer", founder.stderr())
             self.assertEqual(cluster.wait_leader().get("a").json(), {"a": "1"})
 
     @staticmethod
@@ -217,14 +217,14 @@ class Opening(unittest.TestCase):
             second.start("-join", http_addresses([first]))
             wait_until("the one that waits answers", lambda: is_ready(second, "/livez"))
             for path in ("/readyz", "/metrics", "/v1/status"):
-                answer = second.ask("GET", path, timeout=2.0)
+                answer = second.request("GET", path, timeout=2.0)
                 self.assertEqual(answer.status, 503, path)
                 self.assertIn(b"waiting for its cluster", answer.body)
             checked = run_graftd("node", "check",
                                  *first.command("-join", http_addresses([second]))[2:])
             self.assertIn(f"{second.http_port}: this node is starting", checked.stdout.decode())
             self.assertEqual(second.put("colour", "old", timeout=1.0).status, 503)
-            self.assertIn(f"127.0.0.1:{first.http_port}", second.errors())
+            self.assertIn(f"127.0.0.1:{first.http_port}", second.stderr())
             first.start()
             wait_until("the first one is ready", lambda: is_ready(first))
             self.assertEqual(first.put("colour", "new").status, 200)
@@ -246,12 +246,12 @@ class Peers(unittest.TestCase):
             founder = cluster.nodes[0]
             founder.start("-peers", http_addresses(cluster.nodes))
             wait_until("ready", lambda: is_ready(founder))
-            answer = founder.ask("GET", "/readyz")
+            answer = founder.request("GET", "/readyz")
             self.assertIn(b"warning: the cluster is waiting for a quorum: it has 1 of the 3 nodes in -peers",
                           answer.body)
             for method, path in (("DELETE", "/v1/kv/a"), ("POST", "/v1/leases?ttl=1m"),
                                  ("GET", "/v1/leases"), ("GET", "/v1/kv?prefix=a")):
-                self.assertEqual(founder.ask(method, path).status, 503, (method, path))
+                self.assertEqual(founder.request(method, path).status, 503, (method, path))
 
     def test_M22_a_founder_promises_nothing_before_it_knows_the_others(self):
         """And so it can go back, when it was not the first."""
@@ -296,7 +296,7 @@ class Peers(unittest.TestCase):
             wait_until("known on the disk", lambda: not os.path.exists(
                 os.path.join(first.directory, "awaiting-quorum")))
             for node in cluster.nodes[:0:-1]:
-                wait_until(f"{node.id} removed", lambda node=node: first.ask(
+                wait_until(f"{node.id} removed", lambda node=node: first.request(
                     "DELETE", f"/v1/members/{node.id}").status in (200, 404))
             first.terminate()
             first.start("-peers", peers)

@@ -10,7 +10,7 @@ from harness import Cluster, Ports, Vizor, clean_environment, graftd, run_client
 
 
 def linearizability(vizor):
-    return next(check for check in vizor.ask("/api/checks")["checks"]
+    return next(check for check in vizor.get_json("/api/checks")["checks"]
                 if check["name"] == "linearizability")
 
 
@@ -47,7 +47,7 @@ class WatchedClients(unittest.TestCase):
             end_load()
             end = checked(vizor, 300)
             self.assertEqual(end["verdict"], "holds", end["findings"])
-            nodes = vizor.ask("/api/status")["state"]["nodes"]
+            nodes = vizor.get_json("/api/status")["state"]["nodes"]
             self.assertEqual(set(nodes), {"node0", "node1", "node2"})
 
     @staticmethod
@@ -82,7 +82,7 @@ class WatchedClients(unittest.TestCase):
 
     def test_a_vizor_that_is_not_there_hurts_nothing(self):
         with Server(200) as server:
-            nobody = f"http://127.0.0.1:{Ports.take()}"
+            nobody = f"http://127.0.0.1:{Ports.allocate()}"
             told = run_client("-endpoints", server.endpoint, "-vizor", nobody, "put",
                               "k", "v")
         self.assertEqual(told.returncode, 0)

@@ -82,7 +82,7 @@ def ask(servers, *words, **more):
 class FailOver(unittest.TestCase):
     def test_the_next_endpoint_is_asked_when_nobody_listens(self):
         with Server(200) as good:
-            run = ask([f"127.0.0.1:{Ports.take()}", good], "put", "k", "v")
+            run = ask([f"127.0.0.1:{Ports.allocate()}", good], "put", "k", "v")
             self.assertEqual(run.returncode, 0, run.stderr)
             self.assertEqual(len(good.asked), 1)
 
@@ -142,14 +142,14 @@ class FailOver(unittest.TestCase):
                 self.assertEqual(run.returncode, 3, (words, run.stdout, run.stderr))
 
     def test_who_does_not_answer_is_named(self):
-        ends = [f"127.0.0.1:{Ports.take()}" for _ in range(2)]
+        ends = [f"127.0.0.1:{Ports.allocate()}" for _ in range(2)]
         with Server(502, is_node=False) as proxy:
             said = ask([*ends, proxy], "get", "k").stderr.decode()
             for endpoint in (*ends, proxy.endpoint):
                 self.assertEqual(said.count(endpoint), 1, said)
 
     def test_no_answer_ends_with_3_in_time(self):
-        run = ask([f"127.0.0.1:{Ports.take()}"], "get", "k")
+        run = ask([f"127.0.0.1:{Ports.allocate()}"], "get", "k")
         self.assertEqual((run.returncode, run.stdout), (3, b""))
         with Server(503, error("no_quorum", "two of three nodes are gone")) as bad:
             run = ask([bad], "put", "k", "v")

@@ -15,8 +15,8 @@ LEADER_ON_PAGE_MS_MAX = 5000
 @serial
 class Demo(unittest.TestCase):
     def setUp(self):
-        self.base = Ports.take(3)
-        self.page = Ports.take()
+        self.base = Ports.allocate(3)
+        self.page = Ports.allocate()
         self.command = [os.path.join(harness.REPOSITORY, "scripts", "demo.sh"),
                         "--build", os.path.dirname(os.path.abspath(harness.graftd())),
                         "--base-port", str(self.base), "--vizor-port", str(self.page)]

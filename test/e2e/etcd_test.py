@@ -33,7 +33,7 @@ class Etcd:
         if program is None:
             raise unittest.SkipTest("there is no etcd here: apt-get install etcd-server")
         self.folder = tempfile.TemporaryDirectory()
-        self.port = Ports.take(2)
+        self.port = Ports.allocate(2)
         client, peer = (f"http://127.0.0.1:{self.port + number}" for number in (0, 1))
         self.process = subprocess.Popen(
             [program, "--data-dir", self.folder.name, "--listen-client-urls", client,
@@ -80,15 +80,15 @@ class SpokenTo(unittest.TestCase):
         leader = self.cluster.wait_leader()
         follower = next(node for node in self.cluster.nodes if node is not leader)
         for number in range(6):
-            self.assertEqual(leader.ask("PUT", f"/v1/kv/k{number}", bytes(900_000)).status, 200)
+            self.assertEqual(leader.request("PUT", f"/v1/kv/k{number}", bytes(900_000)).status, 200)
         one, every = {"key": encoded("k0")}, {"key": encoded("k"), "range_end": encoded("l")}
         put = {"request_put": {"key": encoded("z"), "value": encoded("done")}}
         for path, body in (("txn", {"success": [{"request_range": one}] * 100 + [put]}),
                            ("deleterange", {**every, "prev_kv": True})):
-            answer = follower.ask("POST", "/v3/kv/" + path, json.dumps(body))
+            answer = follower.request("POST", "/v3/kv/" + path, json.dumps(body))
             self.assertIn("was applied, but the data it read is larger", answer.json()["message"])
         self.assertEqual(follower.get("z").json(), {"z": "done"})
-        self.assertEqual(follower.ask("GET", "/v1/kv/k5").status, 404)
+        self.assertEqual(follower.request("GET", "/v1/kv/k5").status, 404)
 
     def etcdctl_words(self, *words, endpoints=None):
         if shutil.which("etcdctl") is None:
@@ -148,7 +148,7 @@ class SpokenTo(unittest.TestCase):
                       for port in (etcd.port, node.http_port))
         self.assertEqual(now["kvs"], there["kvs"])
         self.assertGreater(int(now["header"]["revision"]), int(there["header"]["revision"]))
-        self.assertEqual(node.ask("GET", f"/v1/leases/{int(lease, 16)}").json()["keys"], [{"key": "k107"}])
+        self.assertEqual(node.request("GET", f"/v1/leases/{int(lease, 16)}").json()["keys"], [{"key": "k107"}])
         with open(file, "r+b") as damaged:
             damaged.seek(os.path.getsize(file) // 2)
             damaged.write(b"damage")

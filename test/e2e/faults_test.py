@@ -57,8 +57,8 @@ class FullDisk(unittest.TestCase):
             for i in range(60):
                 self.write(others[i % 2], f"k{i}", "x" * 10_000, acknowledged)
             wait_until("the leader to stop", lambda: not leader.alive())
-            self.assertIn("cannot write to", leader.errors())
-            self.assertIn("a failed write is never retried", leader.errors())
+            self.assertIn("cannot write to", leader.stderr())
+            self.assertIn("a failed write is never retried", leader.stderr())
             next_leader(others)
             for i in range(60, 70):
                 self.write(others[i % 2], f"k{i}", "y", acknowledged)
@@ -116,15 +116,15 @@ class FullDisk(unittest.TestCase):
                 self.assertEqual(node.get("b").status, 404)
                 disk.free()
                 wait_until("room", lambda: node.put("b", "2").status == 200)
-                self.assertEqual(node.ask("DELETE", "/key/b").status, 200)
+                self.assertEqual(node.request("DELETE", "/key/b").status, 200)
 
     def bring_to(self, cluster, node):
         """Leadership."""
         def leads():
             if not node.is_leader():
-                node.ask("POST", f"/v1/leader/transfer?to={node.id}")
+                node.request("POST", f"/v1/leader/transfer?to={node.id}")
             return node.is_leader()
-        wait_until(f"{node.id} to lead", leads, pause_s=0.2)
+        wait_until(f"{node.id} to lead", leads, interval_s=0.2)
         self.assertIs(cluster.wait_leader(), node)
 
     def check_events(self, node):

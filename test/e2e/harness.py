@@ -1,4 +1,7 @@
-"""Starts real graftd processes on loopback, and asks them as any client would."""
+"""Test harness that starts real graftd processes on loopback and sends them client requests.
+
+The end-to-end tests use it, and so do test/bench, test/compat and test/soak.
+"""
 
 import contextlib
 import errno
@@ -19,20 +22,21 @@ import urllib.parse
 
 REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 DEADLINE_S = 15.0
-# Gives every cluster that many HTTP threads, as a machine with more cores would by default.
+# If set, every node runs this many HTTP threads, as it would by default on a machine with more cores.
 HTTP_THREADS = os.environ.get("GRAFTD_E2E_HTTP_THREADS")
 # Stops a cluster's nodes with SIGTERM instead of SIGKILL, so that they write their coverage counters.
 GRACEFUL_STOP = bool(os.environ.get("GRAFTD_E2E_GRACEFUL_STOP"))
-# For a node whose events are read from Node.log_path("out").
+# Flags that make a node write its events to stdout, which is saved in Node.log_path("out").
 EVENTS = ("-events", "-")
 
 
 def graftd():
+    """Returns the path of the binary under test."""
     return os.environ.get("GRAFTD") or os.path.join(REPOSITORY, "build", "release", "graftd")
 
 
 def clean_environment():
-    """Without the variables that would change what the tests say on the command line."""
+    """Returns a copy of the environment without the variables that configure graftd."""
     kept = {}
     for name, value in os.environ.items():
         if not name.startswith("GRAFTD_") and name not in (
@@ -43,14 +47,14 @@ def clean_environment():
 
 
 class Ports:
-    """Ports nobody listens on, below the range that the kernel gives to outgoing connections."""
+    """Allocates unused TCP ports below the kernel's ephemeral port range. Thread-safe."""
 
     lock = threading.Lock()
     next_port = random.Random(os.getpid()).randrange(15000, 30000)
 
     @classmethod
-    def take(cls, count=1):
-        """`count` neighbouring ports; the first of them."""
+    def allocate(cls, count=1):
+        """Finds `count` consecutive free ports and returns the first. The ports are not kept bound."""
         with cls.lock:
             while True:
                 first = cls.next_port
@@ -68,19 +72,21 @@ class Ports:
                 return False
 
 
-def wait_until(what, condition, deadline_s=DEADLINE_S, pause_s=0.01):
-    """Polls; the value of the condition once it is true."""
+def wait_until(description, condition, deadline_s=DEADLINE_S, interval_s=0.01):
+    """Polls `condition` and returns its first true result. Raises AssertionError after `deadline_s`."""
     end = time.monotonic() + deadline_s
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() > end:
-            raise AssertionError(f"{what} did not happen within {deadline_s} s")
-        time.sleep(pause_s)
+            raise AssertionError(f"{description} did not happen within {deadline_s} s")
+        time.sleep(interval_s)
 
 
-class Answer:
+class Response:
+    """A complete HTTP response: the status code, the body as bytes and the headers as a dict."""
+
     def __init__(self, status, body, headers):
         self.status = status
         self.body = body
@@ -91,17 +97,18 @@ class Answer:
 
     @property
     def error_code(self):
+        """The code in a JSON error body, or "" if the body is not an error."""
         try:
             return self.json()["error"]["code"]
         except (ValueError, KeyError, TypeError):
             return ""
 
 
-def tls_context(folder):
-    """Of a client that has this folder for -certs."""
-    context = ssl.create_default_context(cafile=os.path.join(folder, "ca.crt"))
-    if os.path.exists(os.path.join(folder, "tls.crt")):
-        context.load_cert_chain(os.path.join(folder, "tls.crt"), os.path.join(folder, "tls.key"))
+def tls_context(directory):
+    """Returns a client TLS context equivalent to `-certs directory`. The client certificate is optional."""
+    context = ssl.create_default_context(cafile=os.path.join(directory, "ca.crt"))
+    if os.path.exists(os.path.join(directory, "tls.crt")):
+        context.load_cert_chain(os.path.join(directory, "tls.crt"), os.path.join(directory, "tls.key"))
     return context
 
 
@@ -112,12 +119,12 @@ def http_connection(port, timeout, tls):
 
 
 def request(port, method, path, body=None, timeout=8.0, headers=None, tls=None):
-    """One request on a connection of its own; OSError when there is no answer."""
+    """Sends one request on a new connection and returns the Response. Raises OSError if there is none."""
     connection = http_connection(port, timeout, tls)
     try:
         connection.request(method, path, body, headers or {})
         response = connection.getresponse()
-        return Answer(response.status, response.read(), dict(response.getheaders()))
+        return Response(response.status, response.read(), dict(response.getheaders()))
     except http.client.HTTPException as error:
         raise ConnectionError(str(error)) from error
     finally:
@@ -125,7 +132,7 @@ def request(port, method, path, body=None, timeout=8.0, headers=None, tls=None):
 
 
 class Connection:
-    """Keep-alive, for many requests to one node."""
+    """A keep-alive HTTP connection for sending many requests to one node."""
 
     def __init__(self, port, tls=None):
         self.http = http_connection(port, 8.0, tls)
@@ -133,18 +140,20 @@ class Connection:
     def get(self, path):
         self.http.request("GET", path)
         response = self.http.getresponse()
-        return Answer(response.status, response.read(), dict(response.getheaders()))
+        return Response(response.status, response.read(), dict(response.getheaders()))
 
     def close(self):
         self.http.close()
 
 
 class Node:
+    """One `graftd node` process. Its ports and data directory stay the same across restarts."""
+
     def __init__(self, cluster, number):
         self.cluster = cluster
         self.id = f"node{number}"
-        self.http_port = Ports.take()
-        self.raft_port = Ports.take()
+        self.http_port = Ports.allocate()
+        self.raft_port = Ports.allocate()
         self.directory = os.path.join(cluster.directory, self.id)
         self.process = None
         self.program = graftd()
@@ -159,6 +168,7 @@ class Node:
                 *self.cluster.credentials(self.id), *extra, self.directory]
 
     def start(self, *extra, stdout=None, stderr=None, restore_signals=True):
+        """Starts the process with the `extra` flags and returns self without waiting for readiness."""
         self.starts += 1
         with open(self.log_path("err"), "ab") as err, open(self.log_path("out"), "ab") as out:
             self.process = subprocess.Popen(
@@ -168,9 +178,11 @@ class Node:
         return self
 
     def log_path(self, kind):
+        """Returns the path of the file that collects stdout (`kind` is "out") or stderr ("err")."""
         return os.path.join(self.cluster.directory, f"{self.id}.{kind}")
 
-    def errors(self):
+    def stderr(self):
+        """Returns everything that the node has logged, including in earlier runs."""
         with open(self.log_path("err"), encoding="utf-8", errors="replace") as file:
             return file.read()
 
@@ -178,35 +190,35 @@ class Node:
         return self.process is not None and self.process.poll() is None
 
     def kill(self):
-        """kill -9, and wait until it is gone."""
+        """Sends SIGKILL and waits for the process to exit."""
         self.process.kill()
         self.process.wait(5)
 
     def terminate(self, timeout=10):
-        """SIGTERM; the exit code."""
+        """Sends SIGTERM, waits for the process to exit and returns its exit code."""
         self.process.send_signal(signal.SIGTERM)
         return self.process.wait(timeout)
 
-    def ask(self, method, path, body=None, timeout=8.0, headers=None):
+    def request(self, method, path, body=None, timeout=8.0, headers=None):
         return request(self.http_port, method, path, body, timeout, headers, self.cluster.tls())
 
     def client(self, *arguments):
-        """Asks this node alone."""
+        """Runs `graftd client` with this node as its only endpoint."""
         return run_client("-endpoints", f"127.0.0.1:{self.http_port}", *self.cluster.credentials(),
                           *arguments)
 
     def put(self, key, value, timeout=8.0):
-        return self.ask("POST", f"/key?timeout={int(timeout * 1000)}ms",
+        return self.request("POST", f"/key?timeout={int(timeout * 1000)}ms",
                         json.dumps({key: value}), timeout + 1)
 
     def get(self, key, level="linearizable"):
-        return self.ask("GET", f"/key/{urllib.parse.quote(key, safe='')}?level={level}")
+        return self.request("GET", f"/key/{urllib.parse.quote(key, safe='')}?level={level}")
 
     def status(self):
-        """Nothing while it does not answer."""
+        """Returns the parsed /v1/status, or None if the request fails."""
         try:
-            answer = self.ask("GET", "/v1/status", timeout=2.0)
-            return answer.json() if answer.status == 200 else None
+            response = self.request("GET", "/v1/status", timeout=2.0)
+            return response.json() if response.status == 200 else None
         except OSError:
             return None
 
@@ -216,9 +228,10 @@ class Node:
 
 
 class Cluster:
-    """Nodes in a temporary directory; a context manager that ends and removes all of it.
+    """A set of nodes in a temporary directory. As a context manager, it stops and deletes them on exit.
 
-    Those of a secure one have certificates, and are asked with that of "admin".
+    The nodes do not run until start() is called. With `secure`, they use TLS, and requests present
+    the "admin" client certificate.
     """
 
     def __init__(self, size=3, flags=(), secure=False):
@@ -236,10 +249,14 @@ class Cluster:
                    "-server", "vizor").check_returncode()
 
     def certs(self, name=""):
-        """The folder of a node, of "admin", "vizor" or "anybody"; without a name that of all."""
+        """Returns the certificate directory of a node ID, "admin" or "vizor", or their parent directory.
+
+        The directory "anybody" contains only the CA certificate.
+        """
         return os.path.join(self.directory, "certs", name)
 
     def credentials(self, name="admin"):
+        """Returns the -certs flag for `name`, or no flags if the cluster does not use TLS."""
         return ["-certs", self.certs(name)] if self.secure else []
 
     def tls(self, name="admin"):
@@ -251,8 +268,8 @@ class Cluster:
     def __exit__(self, kind, error, trace):
         if kind is not None and not issubclass(kind, unittest.SkipTest):
             for node in self.nodes:
-                if os.path.exists(node.log_path("err")) and node.errors():
-                    print(f"--- {node.id} stderr ---\n{node.errors()[-2000:]}")
+                if os.path.exists(node.log_path("err")) and node.stderr():
+                    print(f"--- {node.id} stderr ---\n{node.stderr()[-2000:]}")
         for node in self.nodes:
             if node.alive():
                 node.process.send_signal(signal.SIGCONT)
@@ -263,7 +280,7 @@ class Cluster:
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def start(self):
-        """All of them: the first founds the cluster, the others join."""
+        """Bootstraps the cluster on the first node, joins the others and waits until all are voters."""
         self.nodes[0].start()
         self.wait_leader()
         for node in self.nodes[1:]:
@@ -275,22 +292,23 @@ class Cluster:
         return [node for node in self.nodes if node.alive()]
 
     def wait_leader(self):
-        """The one that leads and that all living nodes follow."""
-        def agreed():
+        """Waits until all running nodes agree on one leader, and returns that node."""
+        def agreed_leader():
             statuses = [(node, node.status()) for node in self.alive()]
             leaders = [node for node, status in statuses if status and status["role"] == "leader"]
             if len(leaders) != 1:
                 return None
-            follow = all(status and status["leader"] == leaders[0].id for _, status in statuses)
-            return leaders[0] if follow else None
-        return wait_until("one leader for all", agreed)
+            agreed = all(status and status["leader"] == leaders[0].id for _, status in statuses)
+            return leaders[0] if agreed else None
+        return wait_until("agreement on one leader", agreed_leader)
 
     def members(self):
+        """Returns the member list from the first node that responds, or [] if none does."""
         for node in self.alive():
             try:
-                answer = node.ask("GET", "/v1/members", timeout=2.0)
-                if answer.status == 200:
-                    return answer.json()["members"]
+                response = node.request("GET", "/v1/members", timeout=2.0)
+                if response.status == 200:
+                    return response.json()["members"]
             except OSError:
                 continue
         return []
@@ -300,7 +318,7 @@ class Cluster:
             member["role"] == "voter" for member in self.members()))
 
     def kill_leaders(self, times, every_s):
-        """Under load: each leader may lead for so long, is killed, and comes back as a follower."""
+        """Repeats `times` times: waits `every_s`, kills the leader and restarts it after the election."""
         for _ in range(times):
             time.sleep(every_s)
             leader = self.wait_leader()
@@ -309,14 +327,14 @@ class Cluster:
             leader.start()
 
     def wait_caught_up(self):
-        """Every living node has applied what the leader has committed."""
-        def level():
+        """Waits until every running node has applied all committed entries."""
+        def caught_up():
             statuses = [node.status() for node in self.alive()]
             if not all(statuses):
                 return False
             highest = max(status["commit_index"] for status in statuses)
             return all(status["applied_index"] == highest for status in statuses)
-        wait_until("all nodes on one level", level)
+        wait_until("catch-up of all nodes", caught_up)
 
     def endpoints(self):
         return ",".join(f"127.0.0.1:{node.http_port}" for node in self.nodes)
@@ -326,32 +344,33 @@ class Cluster:
 
 
 class SmallDisk:
-    """A file system of its own under a node's directory; a context manager. Needs root."""
+    """A context manager that mounts a small tmpfs on a data directory. Skips the test without root."""
 
-    # Twice what a node under this load has on it while its snapshots lag: more would be low again.
+    # Twice a node's usage under the test load while its snapshots lag, so that a node has enough
+    # free space again after free().
     BYTES = 80_000_000
 
     def __init__(self, directory):
         self.directory = directory
-        self.ballast = os.path.join(directory, "lost+found")  # a name that a node does not mind
+        self.ballast = os.path.join(directory, "lost+found")  # A node ignores this file name.
 
     def __enter__(self):
         os.makedirs(self.directory, exist_ok=True)
         mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.BYTES},mode=0700",
                                   "graftd-test", self.directory], capture_output=True, check=False)
         if mounted.returncode != 0:
-            raise unittest.SkipTest("needs the right to mount a small file system: " +
+            raise unittest.SkipTest("needs permission to mount a small file system: " +
                                     mounted.stderr.decode().strip())
         return self
 
     def __exit__(self, *_):
         subprocess.run(["umount", "--lazy", self.directory], check=False)
 
-    def fill(self, room=0):
-        """All of it but `room` bytes."""
+    def fill(self, free_bytes=0):
+        """Fills the file system until only `free_bytes` remain."""
         with open(self.ballast, "wb", buffering=0) as file:
-            facts = os.statvfs(self.directory)
-            left = facts.f_bavail * facts.f_frsize - room
+            stats = os.statvfs(self.directory)
+            left = stats.f_bavail * stats.f_frsize - free_bytes
             try:
                 while left > 0:
                     left -= file.write(bytes(min(left, 1 << 20)))
@@ -360,56 +379,60 @@ class SmallDisk:
                     raise
 
     def free(self):
+        """Releases the space that fill() used."""
         os.unlink(self.ballast)
 
 
 def run_client(*arguments, stdin=b"", environment=None):
+    """Runs `graftd client` to completion and returns the CompletedProcess, with output as bytes."""
     return subprocess.run([graftd(), "client", *arguments], input=stdin, capture_output=True,
                           timeout=30, env={**clean_environment(), **(environment or {})})
 
 
 def run_graftd(*arguments, environment=None, timeout=30, user=None):
+    """Runs graftd to completion and returns the CompletedProcess, with output as bytes."""
     return subprocess.run([graftd(), *arguments], stdin=subprocess.DEVNULL, capture_output=True,
                           timeout=timeout, user=user,
                           env={**clean_environment(), **(environment or {})})
 
 
 def start_graftd(*arguments):
-    """It goes on until it is ended; what it says can be read."""
+    """Starts graftd with piped stdout and stderr and returns the Popen. The caller must stop it."""
     return subprocess.Popen([graftd(), *arguments], stdin=subprocess.DEVNULL,
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                             env=clean_environment())
 
 
-def chaos(node, *words):
-    return run_graftd("chaos", *words, "-on", f"node:{node.id}@127.0.0.1:{node.http_port}",
+def chaos(node, *arguments):
+    """Runs `graftd chaos` with `node` as the target and returns the CompletedProcess."""
+    return run_graftd("chaos", *arguments, "-on", f"node:{node.id}@127.0.0.1:{node.http_port}",
                       *node.cluster.credentials())
 
 
 def serial(case):
-    """Marks a test that measures time: it runs alone."""
+    """Marks a timing-sensitive test or test class, which run.py does not run in parallel with others."""
     case.runs_alone = True
     return case
 
 
 class Vizor:
-    """The page's server on a free port; a context manager."""
+    """A context manager that runs `graftd vizor` on a free port. The default subcommand is `serve`."""
 
-    def __init__(self, directory, *words, stdin=subprocess.DEVNULL, tls=None):
-        self.words = words or ("serve",)
+    def __init__(self, directory, *arguments, stdin=subprocess.DEVNULL, tls=None):
+        self.arguments = arguments or ("serve",)
         self.stdin = stdin
-        self.port = Ports.take()
+        self.port = Ports.allocate()
         self.tls = tls
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.port}"
-        self.errors = os.path.join(directory, "vizor.err")
+        self.stderr_path = os.path.join(directory, "vizor.err")
 
     def __enter__(self):
-        with open(self.errors, "ab") as errors:
+        with open(self.stderr_path, "ab") as stderr:
             self.process = subprocess.Popen(
-                [graftd(), "vizor", *self.words, "-addr", f"127.0.0.1:{self.port}"],
-                stdin=self.stdin, stdout=subprocess.DEVNULL, stderr=errors,
+                [graftd(), "vizor", *self.arguments, "-addr", f"127.0.0.1:{self.port}"],
+                stdin=self.stdin, stdout=subprocess.DEVNULL, stderr=stderr,
                 env=clean_environment())
-        wait_until("the page", self.answers)
+        wait_until("the start of vizor", self.is_live)
         return self
 
     def __exit__(self, kind, error, trace):
@@ -420,11 +443,11 @@ class Vizor:
         self.process.kill()
         self.process.wait(10)
 
-    def answers(self):
+    def is_live(self):
         try:
             return request(self.port, "GET", "/livez", tls=self.tls).status == 200
         except OSError:
             return False
 
-    def ask(self, path):
+    def get_json(self, path):
         return json.loads(request(self.port, "GET", path, tls=self.tls).body)

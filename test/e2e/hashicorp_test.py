@@ -29,7 +29,7 @@ class HashicorpCluster:
     def __init__(self, directory):
         self.directory = directory
         self.program = build(directory)
-        self.members = {name: f"127.0.0.1:{Ports.take()}"
+        self.members = {name: f"127.0.0.1:{Ports.allocate()}"
                         for name in ("server-a", "server-b", "server-c")}
         self.processes = {}
 
@@ -75,12 +75,12 @@ class Hashicorp(unittest.TestCase):
                 self.assertEqual(state["nodes"][first]["alive"], "stopped")
                 self.assertIn(f"{first} is down. {second} is the leader · 2 of 3 up · ",
                               state["verdict"]["text"])
-                self.assertEqual(vizor.ask("/api/checks")["checks"], [])
+                self.assertEqual(vizor.get_json("/api/checks")["checks"], [])
                 self.check_events(vizor, first, second)
 
     @staticmethod
     def state(vizor):
-        return vizor.ask("/api/status")["state"]
+        return vizor.get_json("/api/status")["state"]
 
     def wait_agreement(self, vizor, count):
         """So many are up, and all of them follow one leader in its term."""
@@ -93,7 +93,7 @@ class Hashicorp(unittest.TestCase):
         return wait_until(f"{count} servers with one leader", agreed)
 
     def check_events(self, vizor, first, second):
-        events = vizor.ask("/api/events?n=1000")
+        events = vizor.get_json("/api/events?n=1000")
         told = {(event["type"], event["node"]) for event in events if "inferred" in event}
         for kind, node in (("node.start", first), ("role.change", first), ("vote", second),
                            ("snap.end", first), ("node.stop", first), ("role.change", second)):

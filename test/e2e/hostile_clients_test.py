@@ -47,16 +47,16 @@ class Crowds(unittest.TestCase):
             cluster.nodes = [FewFiles(cluster, number) for number in range(3)]
             cluster.start()
             leader = cluster.wait_leader()
-            self.assertIn("at most", leader.errors())
+            self.assertIn("at most", leader.stderr())
             follower = next(node for node in cluster.nodes if node is not leader)
             with crowd(leader.http_port, 500, IDLE):
                 follower.kill()
                 follower.start()
                 wait_until("ready again", lambda: (follower.status() or {}).get("leader"))
-                self.assertEqual(leader.ask("GET", "/livez").status, 200)
+                self.assertEqual(leader.request("GET", "/livez").status, 200)
                 wait_until("the place of one who asks nothing",
                            lambda: leader.put("a", "1").status == 200)
-            self.assertLessEqual(leader.errors().count("an HTTP client was refused"), 1)
+            self.assertLessEqual(leader.stderr().count("an HTTP client was refused"), 1)
 
     @staticmethod
     def is_full(port, path):
@@ -134,13 +134,13 @@ class Page(unittest.TestCase):
                      "wall": 10**15, "mono": 1, "lvl": "info", "mod": "raft", "type": "node.start",
                      "d": {"http": f"127.0.0.1:{forger.server_port}"}}
             request(vizor.port, "POST", "/log", json.dumps(event))
-            wait_until("the event", lambda: vizor.ask("/api/status")["state"]["nodes"])
+            wait_until("the event", lambda: vizor.get_json("/api/status")["state"]["nodes"])
             answer = request(vizor.port, "POST", "/api/command", put)
             self.assertEqual(answer.status, 400)
             self.assertIn("-nodes HOST:PORT", answer.json()["error"]["message"])
             cluster.flags = ["-vizor", vizor.url]
             node = cluster.start().nodes[0]
-            wait_until("the node", lambda: "node0" in vizor.ask("/api/status")["state"]["nodes"])
+            wait_until("the node", lambda: "node0" in vizor.get_json("/api/status")["state"]["nodes"])
             answer = request(vizor.port, "POST", "/api/command", put)
             self.assertEqual(answer.json()["exit"], 0, answer.body)
             self.assertEqual(node.get("user").json(), {"user": "kj"})

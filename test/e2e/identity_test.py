@@ -60,7 +60,7 @@ class Moves(unittest.TestCase):
         """New ports, or those of each other."""
         if chance.random() < 0.5:
             for node in nodes:
-                node.raft_port, node.http_port = Ports.take(), Ports.take()
+                node.raft_port, node.http_port = Ports.allocate(), Ports.allocate()
         else:
             ports = [(node.raft_port, node.http_port) for node in nodes]
             for node, (raft, http) in zip(nodes, ports[1:] + ports[:1]):
@@ -84,7 +84,7 @@ class OldCopies(unittest.TestCase):
             shutil.rmtree(node.directory)
             shutil.move(kept, node.directory)
             node.start()
-            wait_until("told by the leader", lambda: "member has lost data" in leader.errors())
+            wait_until("told by the leader", lambda: "member has lost data" in leader.stderr())
             cluster.wait_voters(3)
             wait_until("caught up",
                        lambda: node.get("after4", "local").status == 200)
@@ -125,8 +125,8 @@ class OldCopies(unittest.TestCase):
             wait_until("a leader of both", lambda: (away.status() or {}).get("leader"))
             self.assertEqual(away.put("other", "1").status, 200)
             leader.process.send_signal(signal.SIGCONT)
-            wait_until("begun anew", lambda: "moved diverged data aside" in leader.errors())
-            self.assertIn("log conflicts with committed entries", leader.errors())
+            wait_until("begun anew", lambda: "moved diverged data aside" in leader.stderr())
+            self.assertIn("log conflicts with committed entries", leader.stderr())
             cluster.wait_voters(3)
             wait_until("caught up", lambda: leader.status() and
                        leader.get("other", "local").status == 200)
@@ -147,7 +147,7 @@ class Names(unittest.TestCase):
             second.log_path = lambda kind: f"{second.directory}.{kind}"
             second.start("-join", http_addresses(cluster.nodes))
             self.assertEqual(second.process.wait(15), 4)
-            self.assertIn("is already running; give the new server another -id", second.errors())
+            self.assertIn("is already running; give the new server another -id", second.stderr())
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
             cluster.wait_voters(3)
             self.assertEqual(len(cluster.alive()), 3)
@@ -161,7 +161,7 @@ class Names(unittest.TestCase):
             node.process.send_signal(signal.SIGCONT)
             clone.start("-join", http_addresses([leader]))
             self.assertEqual(clone.process.wait(15), 4)
-            self.assertIn(f"is a copy of the directory of {node.id}, which is running at", clone.errors())
+            self.assertIn(f"is a copy of the directory of {node.id}, which is running at", clone.stderr())
             self.assertEqual(len(cluster.alive()), 3)
             next(other for other in cluster.nodes if other not in (node, leader)).kill()
             self.assertEqual(leader.put("a", "1").status, 200)
@@ -186,7 +186,7 @@ class Names(unittest.TestCase):
             wait_until("the clone is a member", lambda: (clone.status() or {}).get("leader"))
             node.process.send_signal(signal.SIGCONT)
             self.assertEqual(node.process.wait(15), 4)
-            self.assertIn("this process is superseded", node.errors())
+            self.assertIn("this process is superseded", node.stderr())
             self.assertEqual(leader.put("a", "1").status, 200)
 
     def test_M21_the_machine_that_a_member_has_left_comes_back(self):
@@ -205,10 +205,10 @@ class Names(unittest.TestCase):
             cluster.wait_caught_up()
             other.kill()
             left.start()
-            wait_until("refused", lambda: "is already running with another copy" in left.errors())
+            wait_until("refused", lambda: "is already running with another copy" in left.stderr())
             self.assertEqual(leader.put("a", "1").status, 200)  # with the vote of `moved`
             self.assertEqual(moved.get("a").status, 200)
-            self.assertNotIn("member has lost data", leader.errors())
+            self.assertNotIn("member has lost data", leader.stderr())
 
             # Now it is all that is left of that member, and knows nothing of the move.
             left.kill()
@@ -231,7 +231,7 @@ class Founders(unittest.TestCase):
             founder.start()
             wait_until("the old cluster's key", lambda: founder.status() and
                        founder.get("a").status == 200)
-            self.assertIn("rejoining the existing cluster", founder.errors())
+            self.assertIn("rejoining the existing cluster", founder.stderr())
             cluster.wait_voters(3)
 
     def test_the_same_peers_on_every_node_found_one_cluster(self):
@@ -279,7 +279,7 @@ class Founders(unittest.TestCase):
             node.start("-force-new-cluster")
             cluster.wait_leader()
             self.assertEqual(node.status()["cluster"], forced)
-            self.assertIn("ignoring -force-new-cluster", node.errors())
+            self.assertIn("ignoring -force-new-cluster", node.stderr())
 
 
 if __name__ == "__main__":

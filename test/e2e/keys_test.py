@@ -18,13 +18,13 @@ class Keys(unittest.TestCase):
 
     def test_H1_of_many_who_count_up_nobody_overwrites_another(self):
         each, clients = 15, 4
-        self.nodes[0].ask("PUT", "/v1/kv/count", "0")
+        self.nodes[0].request("PUT", "/v1/kv/count", "0")
 
         def count(node):
             done = 0
             while done < each:
-                now = node.ask("GET", "/v1/kv/count")
-                put = node.ask("PUT", "/v1/kv/count", str(int(now.body) + 1),
+                now = node.request("GET", "/v1/kv/count")
+                put = node.request("PUT", "/v1/kv/count", str(int(now.body) + 1),
                                headers={"If-Match": now.headers["ETag"]})
                 self.assertIn(put.status, (200, 412), put.body)
                 done += put.status == 200
@@ -35,7 +35,7 @@ class Keys(unittest.TestCase):
             thread.start()
         for thread in threads:
             thread.join()
-        self.assertEqual(self.nodes[1].ask("GET", "/v1/kv/count").body,
+        self.assertEqual(self.nodes[1].request("GET", "/v1/kv/count").body,
                          str(each * clients).encode())
 
     def test_H3_the_past_is_the_same_on_every_member_also_after_restarts(self):
@@ -69,8 +69,8 @@ class Keys(unittest.TestCase):
 
     def test_H6_who_watches_sees_each_revision_once_whatever_happens_to_the_nodes(self):
         writes, watchers = 150, []
-        self.nodes[0].ask("PUT", "/v1/kv/w/0", "0", headers={"If-None-Match": "*"})
-        first = int(self.nodes[0].ask("GET", "/v1/kv/w/0").headers["X-Graftd-Revision"])
+        self.nodes[0].request("PUT", "/v1/kv/w/0", "0", headers={"If-None-Match": "*"})
+        first = int(self.nodes[0].request("GET", "/v1/kv/w/0").headers["X-Graftd-Revision"])
         for node in self.nodes * 2:
             others = [other for other in self.nodes if other is not node]
             watchers.append(subprocess.Popen(
@@ -116,18 +116,18 @@ class Keys(unittest.TestCase):
     def test_no_request_stops_the_cluster_by_deleting_too_much(self):
         for first in range(0, 12_000, 1000):
             pairs = {f"k{number:05}": "" for number in range(first, first + 1000)}
-            self.nodes[0].ask("POST", "/key", json.dumps(pairs))
-        refused = self.nodes[0].ask("DELETE", "/v1/kv?prefix=k")
+            self.nodes[0].request("POST", "/key", json.dumps(pairs))
+        refused = self.nodes[0].request("DELETE", "/v1/kv?prefix=k")
         self.assertEqual(refused.status, 400, refused.body)
         self.assertIn(b"10000 keys can be deleted at once", refused.body)
-        self.assertEqual(self.nodes[1].ask("DELETE", "/v1/kv?prefix=k&limit=5").json()["results"],
+        self.assertEqual(self.nodes[1].request("DELETE", "/v1/kv?prefix=k&limit=5").json()["results"],
                          [{"deleted": 5}])
         self.assertEqual(self.cluster.client("del", "-prefix", "k").stdout, b"11995 deleted\n")
 
     def test_more_keys_than_a_page_are_listed_as_they_were_together(self):
         for first in range(0, 3000, 1000):
             pairs = {f"k{number:05}": str(number) for number in range(first, first + 1000)}
-            self.nodes[0].ask("POST", "/key", json.dumps(pairs))
+            self.nodes[0].request("POST", "/key", json.dumps(pairs))
         listed = self.cluster.client("ls", "k").stdout.decode().split()
         self.assertEqual(listed, [f"k{number:05}" for number in range(3000)])
 

@@ -13,7 +13,7 @@ THERE_S = 2.0
 
 
 def leader(vizor):
-    nodes = vizor.ask("/api/status")["state"]["nodes"]
+    nodes = vizor.get_json("/api/status")["state"]["nodes"]
     return next((name for name, node in nodes.items() if node["role"] == "leader"), None)
 
 
@@ -22,7 +22,7 @@ def command(vizor, **wish):
 
 
 def lesson_of(vizor, name):
-    return next(one for one in vizor.ask("/api/lessons")["lessons"] if one["id"] == name)
+    return next(one for one in vizor.get_json("/api/lessons")["lessons"] if one["id"] == name)
 
 
 class Lessons(unittest.TestCase):
@@ -57,14 +57,14 @@ class Lessons(unittest.TestCase):
             self.assertEqual(command(vizor, action="lesson", lesson=name).status, 200)
             wait_until(f"all of {name}", lambda: all(
                 step.get("seen") for step in lesson_of(vizor, name)["steps"]), deadline_s=45,
-                pause_s=0.2)
-            self.assertEqual(vizor.ask("/api/checks")["verdict"], "holds", name)
+                interval_s=0.2)
+            self.assertEqual(vizor.get_json("/api/checks")["verdict"], "holds", name)
             self.assertEqual(sum(reply.get("right", False) for reply in lesson["replies"]), 1)
             return name
 
     def test_all_lessons_can_be_gone_through(self):
         with self.open() as vizor:
-            names = [lesson["id"] for lesson in vizor.ask("/api/lessons")["lessons"]]
+            names = [lesson["id"] for lesson in vizor.get_json("/api/lessons")["lessons"]]
         self.assertEqual(len(names), 5)
         # Each in a cluster of its own, so that they take no longer than the longest.
         with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
@@ -88,5 +88,5 @@ class Lessons(unittest.TestCase):
 
     def test_another_vizor_says_how_to_begin(self):
         with Vizor(self.directory) as vizor:
-            self.assertEqual(vizor.ask("/api/lessons"),
+            self.assertEqual(vizor.get_json("/api/lessons"),
                              {"lessons": [], "command": "graftd vizor lessons"})

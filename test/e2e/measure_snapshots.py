@@ -206,7 +206,7 @@ def measure_wipe(keys):
 
 
 def role_of(leader, node):
-    answer = leader.ask("GET", "/v1/members")
+    answer = leader.request("GET", "/v1/members")
     members = answer.json()["members"] if answer.status == 200 else []
     return next((member["role"] for member in members if member["id"] == node.id), "")
 

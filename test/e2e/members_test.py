@@ -31,7 +31,7 @@ class Members(unittest.TestCase):
             cluster.wait_caught_up()
             self.assertEqual(member(cluster, learner)["role"], "learner")
             self.assertEqual(learner.get("user", level="local").json(), {"user": "kj"})
-            self.assertEqual(learner.ask("GET", "/readyz").status, 503)
+            self.assertEqual(learner.request("GET", "/readyz").status, 503)
             promoted = cluster.client("members", "promote", learner.id)
             self.assertEqual(promoted.returncode, 0, promoted.stderr)
             self.assertEqual(member(cluster, learner)["role"], "voter")
@@ -43,7 +43,7 @@ class Members(unittest.TestCase):
             cluster.start()
             added = cluster.client("members", "add", "ghost", "127.0.0.1:1", "learner")
             self.assertEqual(added.returncode, 0, added.stderr)
-            answer = cluster.nodes[0].ask("POST", "/v1/members/ghost/promote?timeout=700ms")
+            answer = cluster.nodes[0].request("POST", "/v1/members/ghost/promote?timeout=700ms")
             self.assertEqual(answer.status, 503, answer.body)
             voters = sorted(m["id"] for m in cluster.members() if m["role"] == "voter")
             self.assertEqual(voters, ["node0", "node1", "node2"])
@@ -59,7 +59,7 @@ class Members(unittest.TestCase):
             self.assertEqual(chaos(leader, "isolate").returncode, 0)
             cluster.nodes.append(joiner)
             joiner.start("-join", f"127.0.0.1:{leader.http_port}", "-join-timeout", "500ms")
-            wait_until("the end of its patience", lambda: "catching up" in joiner.errors())
+            wait_until("the end of its patience", lambda: "catching up" in joiner.stderr())
             with self.assertRaises(subprocess.TimeoutExpired):
                 joiner.process.wait(2)
             self.assertEqual(member(cluster, joiner)["role"], "learner")
@@ -73,11 +73,11 @@ class Members(unittest.TestCase):
             first, second = [node for node in cluster.nodes if node is not leader]
             first.kill()
             wait_until("the loss seen", lambda: not member(cluster, first)["reachable"])
-            answer = leader.ask("DELETE", f"/v1/members/{second.id}")
+            answer = leader.request("DELETE", f"/v1/members/{second.id}")
             self.assertEqual((answer.status, answer.error_code), (409, "conflict"), answer.body)
             self.assertIn("quorum", answer.json()["error"]["message"])
             self.assertEqual(leader.put("still", "there").status, 200)
-            self.assertEqual(leader.ask("DELETE", f"/v1/members/{first.id}").status, 200)
+            self.assertEqual(leader.request("DELETE", f"/v1/members/{first.id}").status, 200)
 
     def test_V13_a_removed_node_says_why_and_ends_and_the_leader_stays(self):
         with Cluster(3) as cluster:
@@ -87,11 +87,11 @@ class Members(unittest.TestCase):
             term = leader.status()["term"]
             self.assertEqual(cluster.client("members", "remove", target.id).returncode, 0)
             self.assertEqual(target.process.wait(40), 0)
-            self.assertIn("was removed from cluster", target.errors())
+            self.assertIn("was removed from cluster", target.stderr())
             self.assertEqual(leader.status()["term"], term)
             target.start("-join", f"127.0.0.1:{leader.http_port}")
             self.assertEqual(target.process.wait(40), 4)
-            self.assertIn("delete", target.errors())
+            self.assertIn("delete", target.stderr())
             subprocess.run(["rm", "-rf", target.directory], check=True)
             target.start("-join", f"127.0.0.1:{leader.http_port}")
             cluster.wait_voters(3)
@@ -112,8 +112,8 @@ class Members(unittest.TestCase):
             wait_until("events of the second life", lambda: len(incarnations(target)) == 2)
             first, second = incarnations(target)
             self.assertLess(first, second)
-            wait_until("them at vizor", lambda: vizor.ask("/api/checks")["events"] > 400)
-            checks = vizor.ask("/api/checks")
+            wait_until("them at vizor", lambda: vizor.get_json("/api/checks")["events"] > 400)
+            checks = vizor.get_json("/api/checks")
             self.assertNotEqual(checks["verdict"], "violated", checks)
 
     def test_M2_a_leader_that_removes_itself_answers_and_ends(self):
@@ -121,10 +121,10 @@ class Members(unittest.TestCase):
             cluster.start()
             for left in (4, 3, 2, 1):
                 leader = cluster.wait_leader()
-                answer = leader.ask("DELETE", f"/v1/members/{leader.id}")
+                answer = leader.request("DELETE", f"/v1/members/{leader.id}")
                 self.assertEqual(answer.status, 200, answer.body)
                 self.assertEqual(leader.process.wait(20), 0)
-                self.assertIn("was removed from cluster", leader.errors())
+                self.assertIn("was removed from cluster", leader.stderr())
                 cluster.nodes.remove(leader)
                 cluster.wait_leader()
                 self.assertEqual(len(cluster.members()), left)
@@ -139,7 +139,7 @@ class Members(unittest.TestCase):
             for moving in ([first], [leader], [first, second]):
                 for node in moving:
                     node.kill()
-                    node.raft_port = Ports.take()
+                    node.raft_port = Ports.allocate()
                     node.start()
                 for node in moving:
                     address = f"127.0.0.1:{node.raft_port}"
@@ -156,7 +156,7 @@ class Members(unittest.TestCase):
             stranger = other.nodes[0]
             stranger.terminate()
             stranger.start("-join", f"127.0.0.1:{one.nodes[0].http_port}")
-            wait_until("told", lambda: "where it stays" in stranger.errors())
+            wait_until("told", lambda: "where it stays" in stranger.stderr())
             other.wait_leader()
             self.assertEqual(stranger.put("a", "1").status, 200)
             self.assertEqual(len(one.members()), 1)
@@ -181,13 +181,13 @@ class LostQuorum(unittest.TestCase):
             self.assertEqual(survivor.get("user").json(), {"user": "kj"})
             self.assertEqual(survivor.put("user", "kj2").status, 200)
             self.assertNotEqual(survivor.status()["cluster"], old)
-            self.assertIn("writes not replicated to this node are lost", survivor.errors())
+            self.assertIn("writes not replicated to this node are lost", survivor.stderr())
             lost.start()
             also_lost.start()
             wait_until("the old ones find each other", lambda: any(
                 node.is_leader() for node in (lost, also_lost)))
             self.assertEqual(lost.get("user").json(), {"user": "kj"})
-            members = survivor.ask("GET", "/v1/members").json()["members"]
+            members = survivor.request("GET", "/v1/members").json()["members"]
             self.assertEqual([m["id"] for m in members], [survivor.id])
             for node in (lost, also_lost):
                 node.kill()
@@ -205,7 +205,7 @@ class LostQuorum(unittest.TestCase):
             node = cluster.nodes[0]
             node.start("-force-new-cluster")
             self.assertEqual(node.process.wait(20), 1)
-            self.assertIn("contains no node data", node.errors())
+            self.assertIn("contains no node data", node.stderr())
             both = run_graftd("node", "-id", "x", "-force-new-cluster", "-join", "127.0.0.1:1",
                               node.directory)
             self.assertEqual(both.returncode, 2)

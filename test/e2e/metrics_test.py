@@ -28,7 +28,7 @@ def read(path):
 
 
 def metrics_of(node):
-    answer = node.ask("GET", "/metrics")
+    answer = node.request("GET", "/metrics")
     assert answer.status == 200 and answer.headers["Content-Type"].startswith("text/plain")
     return answer.body.decode()
 
@@ -65,7 +65,7 @@ class Metrics(unittest.TestCase):
             for peer in cluster.nodes:
                 if peer is not leader:
                     fault = {"peer": peer.id, "direction": "out", "delay_ns": 3_000_000}
-                    answer = leader.ask("PUT", f"/chaos/links/slow-{peer.id}", json.dumps(fault))
+                    answer = leader.request("PUT", f"/chaos/links/slow-{peer.id}", json.dumps(fault))
                     self.assertEqual(answer.status // 100, 2, answer.body)
             before = samples(metrics_of(leader), "graftd_write_duration_seconds_count")[""]
             self.assertEqual(before, 0)

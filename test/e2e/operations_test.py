@@ -42,8 +42,8 @@ class Operated(unittest.TestCase):
         self.assertEqual(self.node.status()["id"], "node0")
         wait_until("events where the environment wants them",
                    lambda: os.path.getsize(self.node.log_path("out")) > 0)
-        wait_until("a line", lambda: "elected leader" in self.node.errors())
-        lines = [json.loads(line) for line in self.node.errors().splitlines()]
+        wait_until("a line", lambda: "elected leader" in self.node.stderr())
+        lines = [json.loads(line) for line in self.node.stderr().splitlines()]
         self.assertEqual({line["node"] for line in lines}, {"node0"})
 
     def test_what_is_wrong_in_the_file_is_told_with_its_line(self):
@@ -72,8 +72,8 @@ class Operated(unittest.TestCase):
 
     def test_a_check_asks_the_members_and_judges_the_address_that_they_are_told(self):
         self.cluster.start()
-        other = ["node", "check", "-id", "node1", "-haddr", f"127.0.0.1:{Ports.take()}", "-raddr",
-                 f"127.0.0.1:{Ports.take()}", os.path.join(self.cluster.directory, "node1")]
+        other = ["node", "check", "-id", "node1", "-haddr", f"127.0.0.1:{Ports.allocate()}", "-raddr",
+                 f"127.0.0.1:{Ports.allocate()}", os.path.join(self.cluster.directory, "node1")]
         run = run_graftd(*other, "-join", f"127.0.0.1:{self.node.http_port}")
         self.assertEqual(run.returncode, 0, run.stdout)
         self.assertIn("is reachable, and its clock differs by less than", run.stdout.decode())
@@ -97,12 +97,12 @@ class Operated(unittest.TestCase):
         self.assertIn(f"warning  directory  {sentence}", run.stdout.decode())
         self.cluster.start()
         self.cluster.wait_leader()
-        self.assertIn(sentence, self.node.errors())
+        self.assertIn(sentence, self.node.stderr())
         self.assertEqual(self.node.terminate(), 0)
         self.node.start()
-        self.assertEqual(self.node.errors().count("letter.txt"), 1)
-        self.assertEqual(self.node.errors().count("mode=bootstrap"), 1)
-        wait_until("its return", lambda: "mode=restart" in self.node.errors())
+        self.assertEqual(self.node.stderr().count("letter.txt"), 1)
+        self.assertEqual(self.node.stderr().count("mode=bootstrap"), 1)
+        wait_until("its return", lambda: "mode=restart" in self.node.stderr())
 
     def test_systemd_hears_when_it_serves_and_when_it_ends(self):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
@@ -126,14 +126,14 @@ class Operated(unittest.TestCase):
             facts = os.fstat(errors.fileno())
         self.start_with(JOURNAL_STREAM=f"{facts.st_dev}:{facts.st_ino}")
         self.cluster.wait_leader()
-        wait_until("a line", lambda: "elected leader" in self.node.errors())
-        for line in self.node.errors().splitlines():
+        wait_until("a line", lambda: "elected leader" in self.node.stderr())
+        for line in self.node.stderr().splitlines():
             self.assertRegex(line, r"^<[3467]>node0 \w+: ")
 
     def test_readiness_has_its_reasons(self):
         self.cluster.start()
-        wait_until("readiness", lambda: self.node.ask("GET", "/readyz").status == 200)
-        text = self.node.ask("GET", "/readyz").body.decode()
+        wait_until("readiness", lambda: self.node.request("GET", "/readyz").status == 200)
+        text = self.node.request("GET", "/readyz").body.decode()
         self.assertRegex(text, r"^ok: node0 is the leader in term \d+\nok: this node is a voter\nok: .*\n$")
 
 

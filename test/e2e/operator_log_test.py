@@ -10,7 +10,7 @@ SECONDS = 6
 
 
 def lines(node):
-    return node.errors().splitlines()
+    return node.stderr().splitlines()
 
 
 @serial
@@ -21,7 +21,7 @@ class Quiet(unittest.TestCase):
             leader = cluster.wait_leader()
             for node in cluster.nodes:
                 wait_until("all that the start has to tell", lambda node=node:
-                           "voters=node0,node1,node2" in node.errors())
+                           "voters=node0,node1,node2" in node.stderr())
             before = {node: len(lines(node)) for node in cluster.nodes}
             told = cluster.client("bench", "-rate", "1000", "-duration", f"{SECONDS}s",
                                   "-o", "json")
@@ -29,8 +29,8 @@ class Quiet(unittest.TestCase):
             self.assertGreater(json.loads(told.stdout)["writes"]["count"], 500 * SECONDS)
             for node in cluster.nodes:
                 # A slow disk is worth a line a minute. Ten minutes of this are far from 100.
-                self.assertLessEqual(len(lines(node)) - before[node], 1, node.errors())
-                self.assertLess(len(lines(node)), 20, node.errors())
+                self.assertLessEqual(len(lines(node)) - before[node], 1, node.stderr())
+                self.assertLess(len(lines(node)), 20, node.stderr())
                 self.assertEqual(os.path.getsize(node.log_path("out")), 0)
             self.assertEqual(leader.terminate(), 0)
 
@@ -40,13 +40,13 @@ class Quiet(unittest.TestCase):
             first = cluster.wait_leader()
             first.kill()
             second = cluster.wait_leader()
-            told = second.errors
+            told = second.stderr
             wait_until("the loss", lambda: f"lost connection to peer peer={first.id} " in told())
             self.assertRegex(told(), r"info: elected leader term=\d+ votes=2/3 voted_by=\w+,\w+ "
                                      rf"reason=election previous_leader={first.id}\n")
             first.start()
             wait_until("the return", lambda: f"reachable again peer={first.id} " in told())
-            wait_until("who leads", lambda: f"following leader leader={second.id} " in first.errors())
+            wait_until("who leads", lambda: f"following leader leader={second.id} " in first.stderr())
             self.assertEqual(cluster.client("members", "remove", first.id).returncode, 0)
             wait_until("the removal", lambda: f"member removed member={first.id} voters=" in told())
             self.assertEqual(second.terminate(), 0)

@@ -18,7 +18,7 @@ class Partition(unittest.TestCase):
             self.assertEqual(new.put("user", "after").status, 200)
             alone = leader.put("user", "alone", timeout=1.0)
             self.assertIn(alone.status, (503, 504))
-            stale = leader.ask("GET", "/key/user?timeout=500ms")
+            stale = leader.request("GET", "/key/user?timeout=500ms")
             self.assertIn(stale.status, (503, 504), "a cut-off node answered a linearizable read")
             self.assertEqual(leader.get("user", level="local").json(), {"user": "before"})
             wait_until("the old leader to give up", lambda: not leader.is_leader())

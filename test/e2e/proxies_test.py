@@ -53,14 +53,14 @@ class Between(unittest.TestCase):
                 node.process.send_signal(signal.SIGHUP)
                 wait_until("a new log", lambda: os.path.exists(node.log_path("err")))
                 self.assertEqual(node.terminate(), 0)
-                self.assertIn("shutting down", node.errors())
+                self.assertIn("shutting down", node.stderr())
 
     def test_SIGHUP_does_not_end_vizor(self):
         with tempfile.TemporaryDirectory() as directory, Vizor(directory) as vizor:
-            os.rename(vizor.errors, vizor.errors + ".1")
+            os.rename(vizor.stderr_path, vizor.stderr_path + ".1")
             vizor.process.send_signal(signal.SIGHUP)
-            wait_until("a new file", lambda: os.path.exists(vizor.errors))
-            self.assertTrue(vizor.answers())
+            wait_until("a new file", lambda: os.path.exists(vizor.stderr_path))
+            self.assertTrue(vizor.is_live())
 
     def test_SIGPIPE_ends_nobody(self):
         with Cluster(1) as cluster, Vizor(cluster.directory) as vizor:
@@ -68,7 +68,7 @@ class Between(unittest.TestCase):
             for process in (node.process, vizor.process):
                 process.send_signal(signal.SIGPIPE)
             self.assertTrue(node.is_leader())
-            self.assertTrue(vizor.answers())
+            self.assertTrue(vizor.is_live())
 
     def test_a_key_that_reads_as_help_is_never_dropped_in_silence(self):
         for words in (["put", "k", "v", "-h"], ["get", "k", "--help"], ["del", "k", "-help"]):

@@ -143,7 +143,7 @@ class Sessions(unittest.TestCase):
             self.assertEqual(client.others, [])
             for sequence, index in client.done.items():
                 for node in cluster.nodes:
-                    answer = node.ask("GET", f"/v1/kv/{client.name}-{sequence}?level=local")
+                    answer = node.request("GET", f"/v1/kv/{client.name}-{sequence}?level=local")
                     self.assertEqual(answer.body, str(sequence).encode())
                     # A second application would have moved the key's revision.
                     self.assertEqual(answer.headers["X-Graftd-Revision"], index)

@@ -17,7 +17,7 @@ def write_keys(node, first, count, keys=1000):
     """Batches of ten pairs a request."""
     for start in range(first, first + count, 10):
         pairs = {f"k{number % keys}": f"{number} {VALUE}" for number in range(start, start + 10)}
-        answer = node.ask("POST", "/key?timeout=8s", json.dumps(pairs), 9)
+        answer = node.request("POST", "/key?timeout=8s", json.dumps(pairs), 9)
         assert answer.status == 200, answer.body
 
 
@@ -101,7 +101,7 @@ class Snapshots(unittest.TestCase):
                       os.path.join(cluster.directory, "away"))
             node.start()
             self.assertEqual(node.process.wait(10), 1)
-            self.assertIn("state.db is missing", node.errors())
+            self.assertIn("state.db is missing", node.stderr())
 
     @staticmethod
     def compacted(node):

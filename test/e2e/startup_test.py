@@ -62,8 +62,8 @@ class BadStart(unittest.TestCase):
 
     def command(self, *flags, directory=None):
         """A second node, on ports of its own."""
-        return ["node", "-id", "other", "-haddr", f"127.0.0.1:{Ports.take()}",
-                "-raddr", f"127.0.0.1:{Ports.take()}", *flags,
+        return ["node", "-id", "other", "-haddr", f"127.0.0.1:{Ports.allocate()}",
+                "-raddr", f"127.0.0.1:{Ports.allocate()}", *flags,
                 directory or os.path.join(self.cluster.directory, "other")]
 
     def test_a_directory_in_use_is_refused_and_its_owner_goes_on(self):
@@ -102,7 +102,7 @@ class BadStart(unittest.TestCase):
         sentence(self, run, 2)
 
     def test_nobody_at_the_join_address(self):
-        port = Ports.take()
+        port = Ports.allocate()
         run = run_graftd(*self.command("-join", f"127.0.0.1:{port}", "-join-timeout", "500ms"))
         self.assertIn(str(port), sentence(self, run, 3))
 
@@ -126,7 +126,7 @@ class BadStart(unittest.TestCase):
         self.cluster.wait_leader()
         shutil.rmtree(self.node.directory)
         self.assertNotEqual(self.node.process.wait(10), 0)
-        self.assertIn("was deleted while this node was running", self.node.errors())
+        self.assertIn("was deleted while this node was running", self.node.stderr())
 
     def test_a_directory_that_cannot_be_made(self):
         sentence(self, run_graftd(*self.command(directory="/proc/graftd-e2e")), 1)

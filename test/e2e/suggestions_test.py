@@ -237,7 +237,7 @@ class Members(unittest.TestCase):
 class Nobody(unittest.TestCase):
     def test_who_named_no_endpoint_is_told_how_when_nobody_answers(self):
         hint = b"No endpoint was specified"
-        run = run_client("-timeout", "100ms", "-endpoints", f"127.0.0.1:{Ports.take()}", "get", "k")
+        run = run_client("-timeout", "100ms", "-endpoints", f"127.0.0.1:{Ports.allocate()}", "get", "k")
         self.assertEqual(run.returncode, 3)
         self.assertNotIn(hint, run.stderr)
         if not Ports.is_free(11000):

@@ -39,7 +39,7 @@ class Tail(unittest.TestCase):
 
     @staticmethod
     def state(vizor):
-        return vizor.ask("/api/status")["state"]
+        return vizor.get_json("/api/status")["state"]
 
     def wait_role(self, vizor, node, role):
         return wait_until(f"{node} a {role}", lambda: self.state(vizor)["nodes"].get(
@@ -66,13 +66,13 @@ class Tail(unittest.TestCase):
             for node in state["nodes"].values():
                 self.assertTrue(node["inferred"])
                 self.assertEqual(node["leader"], "n1")
-            leads = next(event for event in vizor.ask("/api/events?n=100")
+            leads = next(event for event in vizor.get_json("/api/events?n=100")
                          if event["d"].get("msg") == "entering leader state")
             self.assertEqual(leads["inferred"]["role"], "leader")
             vizor.process.stdin.close()
             wait_until("the end of the input",
                        lambda: "standard input was closed" in self.said())
-            self.assertTrue(vizor.answers())
+            self.assertTrue(vizor.is_live())
 
     def test_a_growing_file_loses_no_line_over_renaming_and_emptying(self):
         count = 3000
@@ -97,7 +97,7 @@ class Tail(unittest.TestCase):
 
     @staticmethod
     def numbers(vizor):
-        return sorted(event["d"]["kv"]["number"] for event in vizor.ask("/api/events?n=5000")
+        return sorted(event["d"]["kv"]["number"] for event in vizor.get_json("/api/events?n=5000")
                       if event["d"].get("msg") == "line")
 
     def test_after_a_restart_with_a_store_no_line_is_shown_twice(self):
@@ -110,15 +110,15 @@ class Tail(unittest.TestCase):
         with self.serve(*words) as vizor:
             wait_until("the new line", lambda: 50 in self.numbers(vizor))
             self.assertEqual(self.numbers(vizor), list(range(51)))
-            panics = [event for event in vizor.ask("/api/events?n=5000")
+            panics = [event for event in vizor.get_json("/api/events?n=5000")
                       if event["d"].get("msg", "").startswith("panic")]
             self.assertEqual([event["d"]["msg"] for event in panics], ["panic: torn in two"])
-            banners = [event for event in vizor.ask("/api/events?n=5000")
+            banners = [event for event in vizor.get_json("/api/events?n=5000")
                        if event["d"].get("msg") == "==> banner"]
             self.assertEqual(len(banners), 1)
 
     def test_what_cannot_be_followed_is_refused_with_a_reason(self):
-        told = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.take()}", "-tail", self.directory)
+        told = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.allocate()}", "-tail", self.directory)
         self.assertEqual(told.returncode, 1)
         self.assertIn("it is a directory; specify the program's log file", told.stderr)
         told = run("vizor", "serve", "-tail", "a/x.log", "-tail", "b/x.log")
@@ -138,11 +138,11 @@ class Piped(unittest.TestCase):
             self.assertIn("all invariants hold", checked.stdout)
             with open(path, "rb") as recorded, \
                     Vizor(directory, "replay", "-", stdin=recorded) as vizor:
-                self.assertGreaterEqual(vizor.ask("/api/status")["journal"]["next"],
+                self.assertGreaterEqual(vizor.get_json("/api/status")["journal"]["next"],
                                         lines.count("\n"))
             # The same lines, live: native events keep their own nodes.
             with open(path, "rb") as recorded, \
                     Vizor(directory, "serve", "-tail", "-", stdin=recorded) as vizor:
-                wait_until("all events", lambda: vizor.ask("/api/status")["journal"]["next"] >=
+                wait_until("all events", lambda: vizor.get_json("/api/status")["journal"]["next"] >=
                            lines.count("\n"))
-                self.assertNotIn("stdin", vizor.ask("/api/status")["state"]["nodes"])
+                self.assertNotIn("stdin", vizor.get_json("/api/status")["state"]["nodes"])

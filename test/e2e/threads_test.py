@@ -30,7 +30,7 @@ class HttpThreads(unittest.TestCase):
             self.assertEqual(report["errors"], {})
             self.assertGreater(report["writes"]["count"], 100)
             self.assertGreater(report["reads"]["count"], 100)
-            self.assertEqual(leader.ask("GET", "/chaos/none").status, 404)
+            self.assertEqual(leader.request("GET", "/chaos/none").status, 404)
             self.assertEqual(leader.put("user", "before").status, 200)
             self.assertEqual(chaos(leader, "isolate").returncode, 0)
             wait_until("the old leader to give up", lambda: not leader.is_leader())

@@ -23,11 +23,11 @@ class Story(unittest.TestCase):
 
     def now(self):
         """The headline of the page."""
-        return " ".join(map(text, self.vizor.ask("/api/story")["now"]["title"]))
+        return " ".join(map(text, self.vizor.get_json("/api/story")["now"]["title"]))
 
     def newest(self, kind=None):
         """The newest incident, if it is of this kind."""
-        incidents = self.vizor.ask("/api/story?n=1")["incidents"]
+        incidents = self.vizor.get_json("/api/story?n=1")["incidents"]
         if not incidents or (kind and incidents[0]["kind"] != kind):
             return None
         return incidents[0]
@@ -72,7 +72,7 @@ class Story(unittest.TestCase):
         self.assertEqual(text(removed["title"]), f"{gone} was removed on request.")
         wait_until("who is left", lambda: self.now().startswith("All is well."))
         wait_until("the end of who was removed", lambda: gone.id not in
-                   self.vizor.ask("/api/status")["state"]["nodes"])
+                   self.vizor.get_json("/api/status")["state"]["nodes"])
 
     def test_a_fault_is_told_once_and_ends(self):
         follower = next(node for node in self.cluster.nodes if node != self.cluster.wait_leader())
@@ -81,7 +81,7 @@ class Story(unittest.TestCase):
 
         def faults():
             return [(fault["kind"], fault["nodes"])
-                    for fault in self.vizor.ask("/api/status")["state"]["faults"]]
+                    for fault in self.vizor.get_json("/api/status")["state"]["faults"]]
 
         # The node that carries it out may be heard first: then it is a partition until its maker
         # is heard, too.

@@ -104,7 +104,7 @@ class UpgradeTest(unittest.TestCase):
             print(f"  {len(writers.acknowledged)} writes; the longest gap {writers.longest_gap():.2f} s")
             cluster.wait_caught_up()
             for node in cluster.nodes:  # of what it did not know then
-                self.assertNotIn("older copy", node.errors())
+                self.assertNotIn("older copy", node.stderr())
             for node in cluster.nodes:
                 lost = self.lost_on(node, writers.acknowledged)
                 self.assertEqual([], lost[:10], f"{len(lost)} acknowledged writes are not on {node}")

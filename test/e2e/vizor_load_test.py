@@ -36,7 +36,7 @@ class Load(unittest.TestCase):
     def settled(self, vizor, count):
         """The record's end, once it holds all that was sent."""
         def look():
-            status = vizor.ask("/api/status")
+            status = vizor.get_json("/api/status")
             return status if status["reorder_buffer"] == 0 and status["journal"]["next"] >= count else None
         return wait_until(f"{count} events", look, 60)
 
@@ -154,7 +154,7 @@ class WriteRate(Load):
         without = self.written("-trace", "off")
         vizor = self.vizor()
         attached = self.written("-vizor", vizor.url, "-trace", "full")
-        seen = vizor.ask("/api/status")["state"]["counters"]
+        seen = vizor.get_json("/api/status")["state"]["counters"]
         rates = [result["writes"]["per_second"] for result in (without, attached)]
         p99 = [result["writes"]["p99_us"] / 1e3 for result in (without, attached)]
         print(f"# U8: {self.WRITES} writes/s were due: {rates[0]:.1f}/s without and {rates[1]:.1f}/s "
@@ -219,7 +219,7 @@ class Alarm(Load):
                 self.assertEqual(page.violations, {})
                 posted = time.time()
                 sender.post(second)
-                wait_until("a red verdict", lambda: self.verdict(vizor) == "violated", pause_s=0.005)
+                wait_until("a red verdict", lambda: self.verdict(vizor) == "violated", interval_s=0.005)
                 asked.append(time.time() - posted)
                 wait_until("the page's finding", lambda: page.violations)
                 shown.append(min(page.violations.values()) - posted)
@@ -248,7 +248,7 @@ class Alarm(Load):
 
     @staticmethod
     def verdict(vizor):
-        return vizor.ask("/api/checks")["verdict"]
+        return vizor.get_json("/api/checks")["verdict"]
 
 
 if __name__ == "__main__":

@@ -67,10 +67,10 @@ class Recorded(unittest.TestCase):
     def test_a_recorded_run_is_shown_at_its_end(self):
         count = simulate(self.path, 3).count("\n")
         with Vizor(self.directory, "replay", self.path) as vizor:
-            status = vizor.ask("/api/status")
+            status = vizor.get_json("/api/status")
             self.assertGreaterEqual(status["journal"]["next"], count)
-            self.assertEqual(vizor.ask("/api/checks")["verdict"], "holds")
-            self.assertTrue(vizor.ask("/api/search?q=role.change")["numbers"])
+            self.assertEqual(vizor.get_json("/api/checks")["verdict"], "holds")
+            self.assertTrue(vizor.get_json("/api/search?q=role.change")["numbers"])
 
 
 class Kept(unittest.TestCase):
@@ -86,11 +86,11 @@ class Kept(unittest.TestCase):
                 before = wait_until("events", lambda: self.settled(vizor))
                 vizor.kill()
             with Vizor(cluster.directory, "serve", "-store", store) as vizor:
-                status = vizor.ask("/api/status")
+                status = vizor.get_json("/api/status")
                 # What was under way in the last quarter of a second may be lost.
                 self.assertEqual(set(self.told(vizor)), self.NODES)
                 self.assertEqual(set(status["state"]["nodes"]), set(before["state"]["nodes"]))
-                refused = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.take()}",
+                refused = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.allocate()}",
                               "-store", store)
                 self.assertEqual(refused.returncode, 1)
                 self.assertIn("another vizor is using", refused.stderr)
@@ -99,10 +99,10 @@ class Kept(unittest.TestCase):
     def settled(vizor):
         """Once all three nodes were told and that was long enough ago to be in the file."""
         nodes = Kept.told(vizor)
-        return vizor.ask("/api/status") if set(nodes) == Kept.NODES and len(nodes) >= 6 else None
+        return vizor.get_json("/api/status") if set(nodes) == Kept.NODES and len(nodes) >= 6 else None
 
     @staticmethod
     def told(vizor):
         """Whose statistics came, once for each time."""
-        return [event["node"] for event in vizor.ask("/api/events?n=5000")
+        return [event["node"] for event in vizor.get_json("/api/events?n=5000")
                 if event["type"] == "node.stat"]

@@ -68,7 +68,7 @@ class Nemesis:
 
     def stop(self):
         node = self.any_node()
-        assert node.terminate() == 0, f"{node} did not end well:\n{node.errors()[-1000:]}"
+        assert node.terminate() == 0, f"{node} did not end well:\n{node.stderr()[-1000:]}"
         self.let_pass()
         self.start_again(node)
 
@@ -208,8 +208,8 @@ class Soak:
                 until(f"{node} to answer",
                       lambda r=register, n=node: load.read(self.chance, r, n.http_port))
         assert not load.wrong, "\n".join(load.wrong[:5])
-        verdict = step("the verdict of vizor", lambda: vizor.ask("/api/checks")["verdict"])
-        assert verdict != "violated", vizor.ask("/api/checks")
+        verdict = step("the verdict of vizor", lambda: vizor.get_json("/api/checks")["verdict"])
+        assert verdict != "violated", vizor.get_json("/api/checks")
         gauges.sample()
         self.rounds += 1
         print(f"soak: round {self.rounds}: {fault}, well again after "
@@ -221,7 +221,7 @@ class Soak:
         print(f"soak: {SLOW_S} s have passed without {what}", flush=True)
         for node in cluster.nodes:
             print(f"soak: {node}: {json.dumps(node.status())}\n"
-                  f"soak: its last words: {node.errors()[-600:]}", flush=True)
+                  f"soak: its last words: {node.stderr()[-600:]}", flush=True)
 
     def report(self, gauges, counts):
         print(f"soak: {self.rounds} rounds with seed {self.options.seed}: {counts}")

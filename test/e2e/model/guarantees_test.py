@@ -22,7 +22,7 @@ def b64(text):
 
 
 def call(node, path, headers=None, **body):
-    return node.ask("POST", "/v3/" + path, json.dumps(body), headers=headers).json()
+    return node.request("POST", "/v3/" + path, json.dumps(body), headers=headers).json()
 
 
 def revision_of(response):
@@ -84,7 +84,7 @@ class Revisions(Guarantees):
         _, node = self.start(1)
         self.assertEqual(revision_of(get(node, "a", revision=1)), 1)
         node.put("a", "1")
-        node.ask("DELETE", "/v1/kv/a")
+        node.request("DELETE", "/v1/kv/a")
         events = self.watch(node, "a", start_revision=1).next()["events"]
         self.assertEqual([(event.get("type", "PUT"), event["kv"]["mod_revision"]) for event in events],
                          [("PUT", "2"), ("DELETE", "3")])
@@ -126,7 +126,7 @@ class Compaction(Guarantees):
         cluster, node = self.start(1)
         for page in "ab":
             pairs = {f"{page}{number}": "v" * 500 for number in range(1000)}
-            self.assertEqual(node.ask("POST", "/key", json.dumps(pairs)).status, 200)
+            self.assertEqual(node.request("POST", "/key", json.dumps(pairs)).status, 200)
         command = [graftd(), "client", "-endpoints", cluster.endpoints(), "get", "-prefix", ""]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as client:
             client.stdout.read(1)  # The first page exceeds the pipe's capacity, so the client blocks.

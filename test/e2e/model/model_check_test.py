@@ -36,7 +36,7 @@ class EtcdMember:
         self.program = program
         self.name = name
         self.directory = os.path.join(directory, name)
-        self.http_port = Ports.take(2)
+        self.http_port = Ports.allocate(2)
         self.peer_url = f"http://127.0.0.1:{self.http_port + 1}"
         self.initial_cluster = ""
         self.process = None
@@ -181,7 +181,7 @@ class CommandLine(unittest.TestCase):
             self.assertEqual(cluster.client("ls").stdout, b"other\n")
 
     def test_an_unreachable_store_does_not_pass(self):
-        run = run_client("-endpoints", f"127.0.0.1:{Ports.take()}", "-timeout", "100ms", "check", "etcd")
+        run = run_client("-endpoints", f"127.0.0.1:{Ports.allocate()}", "-timeout", "100ms", "check", "etcd")
         self.assertEqual(run.returncode, 3)
         self.assertIn(b"inconclusive: no endpoint accepted a write", run.stdout)
 

@@ -62,12 +62,12 @@ class Exchange(unittest.TestCase):
                 return answer.status != 200 and answer.body
 
             def step(name, sentence):
-                before = [len(node.errors()) for node in cluster.nodes]
+                before = [len(node.stderr()) for node in cluster.nodes]
                 run_graftd("cert", "renew", cluster.certs(), "-authority", name).check_returncode()
                 cluster.nodes[0].process.send_signal(signal.SIGHUP)  # the others notice it later
                 contexts.append(cluster.tls())
                 wait_until(sentence, lambda: all(
-                    sentence in node.errors()[at:] for node, at in zip(cluster.nodes, before)))
+                    sentence in node.stderr()[at:] for node, at in zip(cluster.nodes, before)))
                 time.sleep(1)  # so often the generator looks at its folder, and it tells nobody
 
             bench = start_graftd("client", "-endpoints", cluster.endpoints(), *cluster.credentials(),
@@ -116,7 +116,7 @@ class Exchange(unittest.TestCase):
             node = cluster.start().nodes[0]
             run_graftd("cert", "renew", cluster.certs(), "node0", "-days", "7").check_returncode()
             self.assertEqual(run_graftd("cert", "show", cluster.certs("node0")).returncode, 1)
-            wait_until("a warning", lambda: "tls.crt expires in 7 days" in node.errors())
+            wait_until("a warning", lambda: "tls.crt expires in 7 days" in node.stderr())
             os.truncate(cluster.certs("node0/tls.crt"), 100)
-            wait_until("a warning", lambda: "valid PEM certificates" in node.errors())
+            wait_until("a warning", lambda: "valid PEM certificates" in node.stderr())
             self.assertEqual(node.put("a", "b").status, 200)

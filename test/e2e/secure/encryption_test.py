@@ -39,14 +39,14 @@ class Encryption(unittest.TestCase):
             node = cluster.start().nodes[1]
             large = os.urandom(500_000).hex().encode()
             self.succeeds(node.client("put", "small", "1"))
-            self.assertEqual(node.ask("PUT", "/v1/kv/large", large).status, 200)
+            self.assertEqual(node.request("PUT", "/v1/kv/large", large).status, 200)
             self.assertEqual(self.succeeds(cluster.client("-o", "raw", "get", "large")), large)
             for verb in ("status -cluster", "lock a -- true", "check linearizable -duration 300ms",
                          f"snapshot save {cluster.directory}/backup", "bench -count 200 -keys 9",
                          "bench -count 20 -keys 2 -value-size 900000 -reads 50 -connections 2"):
                 self.succeeds(cluster.client(*verb.split()))
             self.succeeds(chaos(node, "status"))
-            members = node.ask("POST", "/v3/cluster/member/list", "{}").json()["members"]
+            members = node.request("POST", "/v3/cluster/member/list", "{}").json()["members"]
             self.assertRegex(members[0]["clientURLs"][0], "^https://")
             self.assertEqual(node.terminate(), 0)
             checked = run_graftd("node", "check", *node.command(
@@ -117,7 +117,7 @@ class Encryption(unittest.TestCase):
     def test_beats_agents_need_a_certificate(self):
         document = json.dumps({"message": "hello"}).encode()
         window = b"2W\0\0\0\1" + b"2J\0\0\0\1" + len(document).to_bytes(4, "big") + document
-        port = Ports.take()
+        port = Ports.allocate()
         with Cluster(0, secure=True) as cluster, vizor_of(cluster, f"-beats=127.0.0.1:{port}"):
             with connect(port, cluster.tls()) as link:
                 link.sendall(window)
@@ -128,7 +128,7 @@ class Encryption(unittest.TestCase):
 
     def test_sslscan_finds_nothing_weak_at_any_port(self):
         need("sslscan")
-        beats = Ports.take()
+        beats = Ports.allocate()
         with Cluster(1, secure=True) as cluster, \
                 vizor_of(cluster, f"-beats=127.0.0.1:{beats}") as vizor:
             node = cluster.start().nodes[0]
@@ -177,7 +177,7 @@ class Encryption(unittest.TestCase):
                     def whole():
                         seen = os.pread(file.fileno(), 1 << 26, 0)
                         return seen if b"/the-last-packet" in seen else None
-                    return wait_until("the end of the capture", whole, pause_s=0.1)
+                    return wait_until("the end of the capture", whole, interval_s=0.1)
                 finally:
                     dump.send_signal(signal.SIGINT)
 

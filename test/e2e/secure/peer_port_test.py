@@ -82,11 +82,11 @@ class PeerPort(unittest.TestCase):
             refusal = speak(leader, cluster.tls(thief.id), claimed)
             self.assertIn(f"of {thief.id} is not valid for node {victim.id}".encode(), refusal)
             self.assertNotIn(b"4711", refusal)
-            self.assertEqual(leader.ask("GET", "/v1/kv/planted").status, 404)
+            self.assertEqual(leader.request("GET", "/v1/kv/planted").status, 404)
 
             self.assertIn(b"4711", speak(leader, own, claimed))
             wait_until("the same words of the right one to count",
-                       lambda: leader.ask("GET", "/v1/kv/planted").status == 200)
+                       lambda: leader.request("GET", "/v1/kv/planted").status == 200)
 
     def test_nobody_is_sent_what_is_for_another(self):
         with Cluster(secure=True) as cluster:

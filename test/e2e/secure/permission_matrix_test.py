@@ -141,7 +141,7 @@ class Table(unittest.TestCase):
     def test_routes(self):
         needs = {"GET /health": "nothing", "GET /chaos": "chaos", "DELETE /chaos": "chaos",
                  "PUT /chaos/links/{id}": "chaos", "DELETE /chaos/links/{id}": "chaos"}
-        for path, methods in self.node.ask("GET", "/openapi.json").json()["paths"].items():
+        for path, methods in self.node.request("GET", "/openapi.json").json()["paths"].items():
             needs |= {f"{method.upper()} {path}": it["x-needs"] for method, it in methods.items()}
         self.assertEqual(needs, {row: documented_need(row) for row in needs})
         needs |= {row: "read" if row.startswith("GET") else "write"
@@ -162,7 +162,7 @@ class Table(unittest.TestCase):
     def test_credentials_get_a_foreign_page_nowhere(self):
         """A browser shows its certificate whichever page asks."""
         rows = [("POST", path) for path, _, _ in self.methods().values() if path] + [("GET", "/chaos")]
-        for path, methods in self.node.ask("GET", "/openapi.json").json()["paths"].items():
+        for path, methods in self.node.request("GET", "/openapi.json").json()["paths"].items():
             path = path.format(key="app/e/1", lease=1, id="none", name="none")
             rows += [(method.upper(), path) for method in methods]
         rebound = {"Host": "evil.example", "Origin": "https://evil.example"}
@@ -186,7 +186,7 @@ class Table(unittest.TestCase):
         return methods
 
     def close_again(self):
-        self.assertEqual(self.node.ask("POST", "/v3/auth/enable", "{}").status, 200)
+        self.assertEqual(self.node.request("POST", "/v3/auth/enable", "{}").status, 200)
 
     def test_methods_in_json(self):
         methods = self.methods()

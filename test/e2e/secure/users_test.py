@@ -49,7 +49,7 @@ class Users(unittest.TestCase):
         """Of a node that is sent the state, one that reads it from its disk, and one of a backup."""
         def is_closed(node):
             self.assertEqual(401, wait_until("an answer", lambda: {503: None}.get(
-                status := status_of(node, ""), status), pause_s=0))
+                status := status_of(node, ""), status), interval_s=0))
             wait_until("a write", lambda: status_of(node, token) == 200)
 
         flags = ("-snapshot-threshold", "1", "-trailing-logs", "1", "-snapshot-interval", "100ms")
@@ -62,7 +62,7 @@ class Users(unittest.TestCase):
             is_closed(joiner.start("-join", f"127.0.0.1:{first.http_port}"))
             first.kill()
             is_closed(first.start())
-            self.assertEqual(first.ask("DELETE", "/v1/kv?prefix=").status, 200)
+            self.assertEqual(first.request("DELETE", "/v1/kv?prefix=").status, 200)
             self.assertEqual(do(cluster, "ls"), "")
             backup = os.path.join(cluster.directory, "backup")
             do(cluster, "snapshot save " + backup)
@@ -104,10 +104,10 @@ class Users(unittest.TestCase):
             self.assertEqual((person("logout"), person("get", "shop/a")), (0, 1))
             self.assertEqual(status_of(node, token, Origin="https://evil.example"), 403)
             self.assertEqual(status_of(node, token, "GET", "/v1/leases/"), 400)  # not all of them
-            self.assertNotEqual(node.ask("DELETE", "/v1/users/" + token).status, 200)
-            self.assertEqual(node.ask("DELETE", "/v1/tokens/" + token).status, 200)
+            self.assertNotEqual(node.request("DELETE", "/v1/users/" + token).status, 200)
+            self.assertEqual(node.request("DELETE", "/v1/tokens/" + token).status, 200)
             self.assertEqual(request(node.http_port, "GET", "/v1/status").status, 400)
-            self.assertEqual(node.ask("DELETE", "/v1/users/admin").status, 409)
+            self.assertEqual(node.request("DELETE", "/v1/users/admin").status, 409)
             node.terminate()
             for line in (r'allowed who=admin from=127.0.0.1:\d+ '
                          r'what="created user admin with role admin; enabled authentication',
@@ -116,10 +116,10 @@ class Users(unittest.TestCase):
                          r'denied from=\S+ what="a connection',
                          r'denied from=\S+ what="a request" why="cross-origin request',
                          r'allowed who=admin .* what="removed token ' + token.split(".")[0]):
-                self.assertRegex(node.errors(), line)
+                self.assertRegex(node.stderr(), line)
             self.assertNotIn("scrypt", pathlib.Path(node.log_path("out")).read_text())
             events = map(json.loads, pathlib.Path(node.log_path("out")).read_text().splitlines())
-            self.assertEqual(sum(event.get("mod") == "audit" for event in events), node.errors().count("audit: "))
+            self.assertEqual(sum(event.get("mod") == "audit" for event in events), node.stderr().count("audit: "))
             for file in filter(pathlib.Path.is_file, pathlib.Path(cluster.directory).rglob("*")):
                 for secret in (PASSWORD, token.split(".")[1].encode()):
                     self.assertFalse(secret in file.read_bytes(), file)

@@ -73,7 +73,7 @@ class VizorLogin(unittest.TestCase):
             print(f"  a revoked token's WebSocket ended after {took * 1000:.0f} ms")
             self.assertLess(took, 1)
 
-            told = pathlib.Path(vizor.errors).read_text(encoding="utf-8")
+            told = pathlib.Path(vizor.stderr_path).read_text(encoding="utf-8")
             self.assertIn('warning: no token allows logging in hint="run graftd vizor token', told)
             self.assertRegex(told, r"warning: audit: request denied who=viewer from=127.0.0.1:\d+ what=\"?/api/command")
             self.assertRegex(told, r'info: audit: request allowed who=commander from=127.0.0.1:\d+ what="client put')
