@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/etcd/call.hpp"
+#include "net/etcd/handler.hpp"
 
 // etcd's Auth service, on the roster that /v1/users has too (net/auth/auth_state.hpp).
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/etcd/call.hpp"
+#include "net/etcd/handler.hpp"
 #include "net/http/message.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "net/auth/required_permission.hpp"
-#include "net/etcd/call.hpp"
+#include "net/etcd/handler.hpp"
 
 #include <memory>
 #include <span>

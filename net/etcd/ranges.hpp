@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/transaction.hpp"
-#include "net/etcd/call.hpp"
+#include "net/etcd/handler.hpp"
 
 #include <optional>
 

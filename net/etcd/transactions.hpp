@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/etcd/call.hpp"
+#include "net/etcd/handler.hpp"
 
 // Writes in etcd's words. Each becomes a transaction.
 
