@@ -249,7 +249,7 @@ HttpResponse on_collection(const HttpRequest& request, LinkFaults& faults, Insta
     return json_response(200, json::serialize(json::object{{"faults", std::move(active)}}));
   }
   if (request.method == "DELETE") {
-    return json_response(200, "{\"removed\":" + std::to_string(faults.clear()) + "}");
+    return json_response(200, json::serialize(json::object{{"removed", faults.clear()}}));
   }
   return method_not_allowed("GET, DELETE");
 }

@@ -2,6 +2,9 @@
 #include "net/api/responses.hpp"
 #include "net/api/routes.hpp"
 
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+
 namespace graftd {
 
 HttpRequest make_join_request(const JoinRequest& join, Duration timeout) {
@@ -13,22 +16,18 @@ HttpRequest make_join_request(const JoinRequest& join, Duration timeout) {
       std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count()) + "ms";
   request.target = request.path + "?" + request.query;
   request.headers.emplace_back("content-type", "application/json");
-  request.body = "{\"addr\":";
-  append_json_string(request.body, join.raft_address);
-  request.body += ",\"id\":";
-  append_json_string(request.body, join.id.text);
+  boost::json::object body = {{"addr", valid_utf8(join.raft_address)},
+                              {"id", valid_utf8(join.id.text)}};
   if (!join.http_address.empty()) {
-    request.body += ",\"haddr\":";
-    append_json_string(request.body, join.http_address);
+    body["haddr"] = valid_utf8(join.http_address);
   }
   if (join.directory.value != 0) {
-    request.body += ",\"storage_id\":";
-    append_json_string(request.body, to_text(join.directory));
+    body["storage_id"] = to_text(join.directory);
   }
   if (join.stay_learner) {
-    request.body += ",\"role\":\"learner\"";
+    body["role"] = "learner";
   }
-  request.body += "}";
+  request.body = boost::json::serialize(body);
   return request;
 }
 

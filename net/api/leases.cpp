@@ -3,7 +3,11 @@
 #include "core/json_writer.hpp"
 #include "net/api/body_parser.hpp"
 #include "net/api/idempotency_key.hpp"
-#include "net/api/key_value_json.hpp"
+#include "net/base64.hpp"
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <optional>
 #include <string>
@@ -13,6 +17,8 @@
 namespace graftd {
 
 namespace {
+
+namespace json = boost::json;
 
 constexpr std::string_view time_wanted = "ttl must be a duration of at least 1s, like 30s or 5m";
 constexpr std::string_view id_wanted =
@@ -30,6 +36,25 @@ std::optional<Duration> read_time(const Asked& asked) {
 }
 
 std::int64_t milliseconds_of(Duration time) { return time.count() / 1000; }
+
+// `keys` is the number of attached keys in a list of leases, and their names for a single lease.
+json::object lease_json(const LeaseReport& lease, json::value keys) {
+  return {
+      {"lease", lease.id.value},
+      {"ttl_ms", milliseconds_of(lease.time)},
+      {"left_ms", milliseconds_of(lease.left)},
+      {"keys", std::move(keys)},
+  };
+}
+
+json::array attached_keys_json(const LeaseReport& lease) {
+  json::array keys;
+  for (const std::string& key : lease.keys) {
+    keys.push_back(valid_utf8(key) == key ? json::object{{"key", key}}
+                                          : json::object{{"key_base64", encode_base64(key)}});
+  }
+  return keys;
+}
 
 }  // namespace
 
@@ -103,6 +128,7 @@ std::variant<Tie, HttpResponse> read_tie(const Asked& asked) {
   return tie;
 }
 
+// Every lease renewal is answered here, so the body is written without building a JSON tree.
 HttpResponse render_granted(const LeaseGranted& granted) {
   return json_response(201,
                        "{\"lease\":" + std::to_string(granted.id.value) +
@@ -116,24 +142,15 @@ HttpResponse render_renewed(const Renewed& renewed) {
 }
 
 HttpResponse render_leases(const ApiTopic& topic, const LeasesReport& report) {
-  std::string list;
-  append_list(list, report.leases, [&](const LeaseReport& lease) {
-    list += "{\"lease\":" + std::to_string(lease.id.value) +
-            ",\"ttl_ms\":" + std::to_string(milliseconds_of(lease.time)) +
-            ",\"left_ms\":" + std::to_string(milliseconds_of(lease.left));
-    if (topic.route == ApiRoute::leases) {
-      list += ",\"keys\":" + std::to_string(lease.keys_tied) + "}";
-      return;
-    }
-    list += ",\"keys\":[";
-    append_list(list, lease.keys, [&](const std::string& key) {
-      list += '{';
-      append_bytes(list, "key", key);
-      list += '}';
-    });
-    list += "]}";
-  });
-  return json_response(200, topic.route == ApiRoute::leases ? "{\"leases\":[" + list + "]}" : list);
+  if (topic.route != ApiRoute::leases && !report.leases.empty()) {
+    const LeaseReport& lease = report.leases.front();
+    return json_response(200, json::serialize(lease_json(lease, attached_keys_json(lease))));
+  }
+  json::array leases;
+  for (const LeaseReport& lease : report.leases) {
+    leases.push_back(lease_json(lease, lease.keys_tied));
+  }
+  return json_response(200, json::serialize(json::object{{"leases", std::move(leases)}}));
 }
 
 }  // namespace graftd

@@ -205,12 +205,13 @@ HttpResponse readiness(const StatusReport& report) {
 }
 
 HttpResponse version_of(const ApiFacts& facts) {
-  std::string body = "{\"version\":";
-  append_json_string(body, facts.version);
-  append_field(body, "etcdserver", etcd_server_version);
-  append_field(body, "etcdcluster", etcd_cluster_version);
-  append_field(body, "storage", etcd_cluster_version);
-  return json_response(200, body + "}");
+  const json::object body = {
+      {"version", facts.version},
+      {"etcdserver", etcd_server_version},
+      {"etcdcluster", etcd_cluster_version},
+      {"storage", etcd_cluster_version},
+  };
+  return json_response(200, json::serialize(body));
 }
 
 // Whoever restarts a node for this helps it: only the thread that does all the work can hang so.
