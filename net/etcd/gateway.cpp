@@ -1,7 +1,7 @@
 #include "net/etcd/gateway.hpp"
 
 #include "net/api/users.hpp"
-#include "net/etcd/authenticated_call.hpp"
+#include "net/etcd/handler.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 
@@ -15,69 +15,103 @@ namespace {
 // /v3alpha is gone in etcd 3.4, but python3-etcd3gw still asks there.
 constexpr std::array<std::string_view, 3> prefixes = {"/v3/", "/v3beta/", "/v3alpha/"};
 
-// One message with its newline in one piece: clients read piece by piece.
-std::string line_of(const ProtoMessage& message) {
-  return "{\"result\":" + to_json(message) + "}\n";
+// Returns one line of a streamed body. Clients parse each chunk separately, so the message and its
+// newline must be sent in the same chunk.
+std::string result_line(const std::string& message) { return "{\"result\":" + message + "}\n"; }
+
+HttpResponse unary_response(GrpcOutput output) {
+  auto* message = std::get_if<std::string>(&output);
+  return message != nullptr ? json_response(200, std::move(*message))
+                            : json_failure(std::get<GrpcStatus>(output));
 }
 
-// A call under way. What may wait for any time belongs to its connection, and ends with it; what
-// does not holds itself until it is answered.
-class JsonCall : public std::enable_shared_from_this<JsonCall> {
- public:
-  JsonCall(std::shared_ptr<EtcdCall> call, bool streams)
-      : call_(std::move(call)), streams_(streams) {}
+// Returns a JSON response whose body is exactly `body`, without an added newline.
+HttpResponse verbatim_response(unsigned status, std::string body) {
+  HttpResponse response = json_response(status, "");
+  response.body = std::move(body);
+  return response;
+}
 
-  void wait(const HttpRespond& respond) {
-    HttpResponse response = json_response(200, "");
-    response.body.clear();
-    if (streams_) {
-      response.more = [self = shared_from_this()](const HttpGoOn& go_on) { self->go_on(go_on); };
-    } else {
-      response.later = [self = shared_from_this()](const HttpRespond& later) {
-        self->call_->next([later](EtcdNext next) { later(response_of(next)); });
-      };
+// Returns a chunked response that starts with `first` and continues with the output of `handler`.
+// The response owns the handler, so closing the connection cancels the call.
+HttpResponse stream_response(std::shared_ptr<EtcdHandler> handler, std::string first) {
+  HttpResponse response = verbatim_response(200, std::move(first));
+  response.more = [handler = std::move(handler)](const HttpGoOn& write_chunk) {
+    handler->pull([write_chunk](const GrpcOutput& output) {
+      if (const auto* message = std::get_if<std::string>(&output)) {
+        return write_chunk({.bytes = result_line(*message)});
+      }
+      const auto& status = std::get<GrpcStatus>(output);
+      write_chunk(
+          {.bytes = status.code == GrpcCode::ok ? "" : stream_failure(status), .last = true});
+    });
+  };
+  return response;
+}
+
+// Returns the response for a unary call that can wait indefinitely. The response owns the handler,
+// so closing the connection cancels the call.
+HttpResponse deferred_response(std::shared_ptr<EtcdHandler> handler) {
+  HttpResponse response = verbatim_response(200, "");
+  response.later = [handler = std::move(handler)](const HttpRespond& respond) {
+    handler->pull([respond](GrpcOutput output) { respond(unary_response(std::move(output))); });
+  };
+  return response;
+}
+
+// Sends the output of `handler` as the HTTP response, and gives the handler an owner.
+void respond_with_output(const EtcdMethod& method,
+                         const std::shared_ptr<EtcdHandler>& handler,
+                         const HttpRespond& respond) {
+  if (method.waits) {
+    return respond(method.streams ? stream_response(handler, "") : deferred_response(handler));
+  }
+  // The first output determines the HTTP status. It arrives within a timeout; until then the
+  // callback, which the handler stores, keeps the handler alive.
+  handler->pull([handler, respond, streams = method.streams](GrpcOutput output) {
+    if (!streams) {
+      return respond(unary_response(std::move(output)));
     }
-    respond(std::move(response));
-  }
+    if (const auto* status = std::get_if<GrpcStatus>(&output)) {
+      return respond(verbatim_response(http_status_of(status->code), stream_failure(*status)));
+    }
+    respond(stream_response(handler, result_line(std::get<std::string>(output))));
+  });
+}
 
-  void answer(const HttpRespond& respond) {
-    call_->next([self = shared_from_this(), respond](EtcdNext next) {
-      if (!self->streams_) {
-        return respond(response_of(next));
-      }
-      if (const auto* failure = std::get_if<GrpcStatus>(&next)) {
-        HttpResponse refusal = json_response(http_status_of(failure->code), "");
-        refusal.body = stream_failure(*failure);
-        return respond(std::move(refusal));
-      }
-      const ProtoMessage& message = *std::get<std::unique_ptr<ProtoMessage>>(next);
-      HttpResponse response = json_response(200, "");
-      response.body = line_of(message);
-      response.more = [self](const HttpGoOn& go_on) { self->go_on(go_on); };
-      respond(std::move(response));
-    });
+void call_method(const EtcdMethod& method,
+                 const std::shared_ptr<EtcdStore>& store,
+                 const HttpRequest& request,
+                 const HttpRespond& respond) {
+  const auto reject = [&respond](std::string error) {
+    respond(json_failure({GrpcCode::invalid_argument, std::move(error)}));
+  };
+  const std::optional<JsonBody> body = split_json(request.body, *method.request().GetDescriptor());
+  if (!body) {
+    return reject("the body is not a JSON object");
   }
-
- private:
-  static HttpResponse response_of(const EtcdNext& next) {
-    const auto* message = std::get_if<std::unique_ptr<ProtoMessage>>(&next);
-    return message != nullptr ? json_response(200, to_json(**message))
-                              : json_failure(std::get<GrpcStatus>(next));
+  const std::string* has_leader = request.header("grpc-metadata-hasleader");
+  EtcdCallOptions options{.credentials = visitor_of(request),
+                          .requires_leader = has_leader != nullptr && *has_leader == "true",
+                          .encode = to_json};
+  const std::shared_ptr<EtcdHandler> handler = EtcdHandler::open(method, store, std::move(options));
+  for (const std::string_view document : body->documents) {
+    std::unique_ptr<ProtoMessage> message(method.request().New());
+    if (std::string error = read_json(document, *message); !error.empty()) {
+      return reject(std::move(error));
+    }
+    handler->on_parsed_message(std::move(message));
+    if (!method.streams) {
+      break;
+    }
   }
-
-  void go_on(const HttpGoOn& go_on) {
-    call_->next([go_on](EtcdNext next) {
-      if (const auto* message = std::get_if<std::unique_ptr<ProtoMessage>>(&next)) {
-        return go_on({.bytes = line_of(**message)});
-      }
-      const auto& end = std::get<GrpcStatus>(next);
-      go_on({.bytes = end.code == GrpcCode::ok ? "" : stream_failure(end), .last = true});
-    });
+  // A unary method uses only the first document, so an error in a later one is ignored.
+  if (!body->error.empty() && (method.streams || body->documents.empty())) {
+    return reject(body->error);
   }
-
-  std::shared_ptr<EtcdCall> call_;
-  bool streams_;
-};
+  handler->on_half_close();
+  respond_with_output(method, handler, respond);
+}
 
 void answer_health_page(const std::shared_ptr<EtcdStore>& store, const HttpRespond& respond) {
   store->ask(StatusRequest{}, [respond](const Answer& answer) {
@@ -112,27 +146,7 @@ void answer_etcd_request(const std::shared_ptr<EtcdStore>& store,
   if (asks_health) {
     return answer_health_page(store, respond);
   }
-  const auto documents = split_json(request.body);
-  if (const auto* flaw = std::get_if<std::string>(&documents)) {
-    return respond(json_failure({GrpcCode::invalid_argument, *flaw}));
-  }
-  const std::string* has_leader = request.header("grpc-metadata-hasleader");
-  const std::shared_ptr<EtcdCall> call = open_call(
-      *method, store, visitor_of(request), has_leader != nullptr && *has_leader == "true");
-  for (const std::string& document : std::get<std::vector<std::string>>(documents)) {
-    const std::unique_ptr<ProtoMessage> message(method->request().New());
-    const std::string flaw = read_json(document, *message);
-    if (!flaw.empty()) {
-      return respond(json_failure({GrpcCode::invalid_argument, flaw}));
-    }
-    call->hear(*message);
-    if (!method->streams) {
-      break;
-    }
-  }
-  call->hear_end();
-  const auto answer = std::make_shared<JsonCall>(call, method->streams);
-  method->waits ? answer->wait(respond) : answer->answer(respond);
+  call_method(*method, store, request, respond);
 }
 
 }  // namespace graftd

@@ -1,172 +1,175 @@
-#include "net/etcd/authenticated_call.hpp"
+#include "net/etcd/handler.hpp"
 
-#include <optional>
+#include "core/ensure.hpp"
+#include "net/etcd/methods.hpp"
+
 #include <utility>
-#include <vector>
 
 namespace graftd {
 namespace {
 
-// Of messages that wait until a token was tried; beyond, the call ends. Each counts as so much more
-// than it has.
-constexpr std::size_t unheard_bytes_max = 2 << 20;
-constexpr std::size_t bytes_a_message = 128;
+// etcd's default limit, 1.5 MiB. The gRPC connection enforces a higher limit of its own.
+constexpr std::size_t request_bytes_max = 3 << 19;
 
-class AdmittedCall : public EtcdCall, public std::enable_shared_from_this<AdmittedCall> {
- public:
-  AdmittedCall(const EtcdMethod& method, std::shared_ptr<EtcdStore> store)
-      : method_(method), store_(std::move(store)) {}
+// The limit for requests that are buffered during authentication, and the overhead charged for
+// each.
+constexpr std::size_t buffered_bytes_max = 2 << 20;
+constexpr std::size_t buffered_request_overhead = 128;
 
-  void end_without_leader() {
-    ended_ = etcd_error(GrpcCode::unavailable, "no leader");
-    go_on();
-  }
-
-  void bind_to_leader() {
-    on_leader_lost_ = std::make_shared<std::function<void()>>([weak = weak_from_this()] {
-      if (const auto self = weak.lock()) {
-        self->end_without_leader();
-      }
-    });
-    store_->bind_to_leader(on_leader_lost_);
-  }
-
-  void admit() {
-    store_->visit()->admit([weak = weak_from_this()](const Admission& refusal) {
-      if (const auto self = weak.lock()) {
-        refusal ? self->end(*refusal) : self->begin();
-      }
-    });
-  }
-
-  // Admits the call if a linearizable read through `anonymous` succeeds within an election timeout.
-  void admit_after_election(EtcdStore& anonymous) {
-    const auto on_read = [weak = weak_from_this()](const Answer& answer) {
-      const bool has_leader = std::holds_alternative<Found>(answer.outcome) ||
-                              std::holds_alternative<Missing>(answer.outcome);
-      if (const auto self = weak.lock()) {
-        has_leader ? self->admit() : self->end_without_leader();
-      }
-    };
-    anonymous.ask(GetRequest{"leader-probe"}, store_->options().election_timeout, on_read);
-  }
-
-  void hear(const ProtoMessage& message) override {
-    if (ended_) {
-      return;
-    }
-    if (call_) {
-      return call_->hear(message);
-    }
-    unheard_bytes_ += message.ByteSizeLong() + bytes_a_message;
-    if (unheard_bytes_ > unheard_bytes_max) {
-      return end({ErrorCode::busy, ""});
-    }
-    unheard_.emplace_back(message.New())->CopyFrom(message);
-  }
-
-  void hear_end() override {
-    has_heard_end_ = true;
-    if (call_) {
-      call_->hear_end();
-    }
-  }
-
-  void next(EtcdTake take) override {
-    take_ = std::move(take);
-    go_on();
-  }
-
- private:
-  void begin() {
-    if (ended_) {
-      return;
-    }
-    if (method_.streams || method_.waits) {
-      store_->visit()->on_lost([weak = weak_from_this()](const Refused& refusal) {
-        if (const auto self = weak.lock()) {
-          self->end(refusal);
-        }
-      });
-    }
-    call_ = method_.open(store_);
-    for (const auto& message : std::exchange(unheard_, {})) {
-      call_->hear(*message);
-    }
-    if (has_heard_end_) {
-      call_->hear_end();
-    }
-    go_on();
-  }
-
-  // Clients of etcd log in again when they are told the one, and give up at the other.
-  void end(const Refused& refusal) {
-    const bool is_nobody =
-        refusal.code == ErrorCode::unauthenticated && !store_->visit()->has_token();
-    ended_ = is_nobody ? etcd_error(GrpcCode::invalid_argument, "user name is empty")
-                       : status_of(refusal);
-    go_on();
-  }
-
-  void go_on() {
-    const auto held = shared_from_this();
-    if (ended_) {
-      give(*ended_);
-    } else if (call_ && take_) {
-      call_->next([weak = weak_from_this()](EtcdNext next) {
-        if (const auto self = weak.lock()) {
-          self->give(std::move(next));
-        }
-      });
-    }
-  }
-
-  void give(EtcdNext next) {
-    if (take_) {
-      std::exchange(take_, nullptr)(std::move(next));
-    }
-  }
-
-  const EtcdMethod& method_;
-  const std::shared_ptr<EtcdStore> store_;
-  std::shared_ptr<EtcdCall> call_;  // once it is admitted
-  std::vector<std::unique_ptr<ProtoMessage>> unheard_;
-  std::size_t unheard_bytes_ = 0;
-  bool has_heard_end_ = false;
-  EtcdTake take_;
-  std::optional<GrpcStatus> ended_;
-  std::shared_ptr<std::function<void()>> on_leader_lost_;
-};
+GrpcStatus no_leader_error() { return etcd_error(GrpcCode::unavailable, "no leader"); }
 
 }  // namespace
 
-std::shared_ptr<EtcdCall> open_call(const EtcdMethod& method,
-                                    const std::shared_ptr<EtcdStore>& store,
-                                    Visitor visitor,
-                                    bool requires_leader) {
+// ---- authentication and the leader requirement ----
+
+std::shared_ptr<EtcdHandler> EtcdHandler::open(const EtcdMethod& method,
+                                               const std::shared_ptr<EtcdStore>& store,
+                                               EtcdCallOptions options) {
+  std::shared_ptr<EtcdHandler> handler = method.make_handler();
+  handler->method_ = &method;
+  handler->store_ = store;
+  handler->encode_ = options.encode;
+  handler->start(std::move(options.credentials), options.requires_leader);
+  return handler;
+}
+
+void EtcdHandler::start(Visitor credentials, bool requires_leader) {
   const LeaderContact contact =
-      requires_leader ? store->options().leader_contact() : LeaderContact::present;
+      requires_leader ? store_->options().leader_contact() : LeaderContact::present;
   // When the leader crashes, its clients reopen their streams on other members in the middle of the
   // election. Rejecting those streams would make every Kubernetes informer list its objects again.
-  const bool awaits_election = contact == LeaderContact::absent && method.streams;
-  const bool is_rejected = contact != LeaderContact::present && !awaits_election;
-  const bool is_bound = requires_leader && (method.streams || method.waits);
-  if (method.need == Need::keys && store->gate().stands_open() && !is_rejected && !is_bound) {
-    return method.open(store);
+  const bool awaits_election = contact == LeaderContact::absent && method_->streams;
+  if (contact != LeaderContact::present && !awaits_election) {
+    return abort(no_leader_error());
   }
-  const auto call = std::make_shared<AdmittedCall>(
-      method,
-      store->for_visit(std::make_shared<Visit>(
-          store->gate(), std::move(visitor), method.need, std::string(method.name))));
-  if (is_rejected) {
-    call->end_without_leader();
-    return call;
+  const bool ends_with_leader = requires_leader && method_->is_long_lived();
+  if (method_->need == Need::keys && store_->gate().stands_open() && !ends_with_leader) {
+    is_running_ = true;  // Authentication is disabled, so the call needs no auth context.
+    return;
   }
-  if (is_bound) {
-    call->bind_to_leader();
+  auto auth_context = std::make_shared<Visit>(
+      store_->gate(), std::move(credentials), method_->need, std::string(method_->name));
+  const auto anonymous = std::exchange(store_, store_->for_visit(std::move(auth_context)));
+  if (ends_with_leader) {
+    on_leader_lost_ =
+        std::make_shared<std::function<void()>>(if_alive([this] { abort(no_leader_error()); }));
+    store_->bind_to_leader(on_leader_lost_);
   }
-  awaits_election ? call->admit_after_election(*store) : call->admit();
-  return call;
+  awaits_election ? await_election(*anonymous) : authenticate();
+}
+
+void EtcdHandler::await_election(EtcdStore& anonymous) {
+  const auto on_read = [this](const Answer& answer) {
+    const bool has_leader = std::holds_alternative<Found>(answer.outcome) ||
+                            std::holds_alternative<Missing>(answer.outcome);
+    has_leader ? authenticate() : abort(no_leader_error());
+  };
+  anonymous.ask(GetRequest{"leader-probe"}, store_->options().election_timeout, if_alive(on_read));
+}
+
+void EtcdHandler::authenticate() {
+  store_->visit()->admit(
+      if_alive([this](const Admission& error) { error ? deny(*error) : on_authenticated(); }));
+}
+
+void EtcdHandler::on_authenticated() {
+  if (status_) {
+    return;
+  }
+  if (method_->is_long_lived()) {
+    store_->visit()->on_lost(if_alive([this](const Refused& error) { deny(error); }));
+  }
+  for (const auto& request : std::exchange(buffered_, {})) {
+    dispatch(*request);
+  }
+  is_running_ = true;
+  if (is_writable()) {
+    on_writable();
+  }
+}
+
+// etcd clients log in again after "invalid auth token", but give up after "user name is empty".
+void EtcdHandler::deny(const Refused& error) {
+  const bool is_anonymous =
+      error.code == ErrorCode::unauthenticated && !store_->visit()->has_token();
+  abort(is_anonymous ? etcd_error(GrpcCode::invalid_argument, "user name is empty")
+                     : status_of(error));
+}
+
+// ---- requests ----
+
+void EtcdHandler::on_message(std::string_view bytes) {
+  if (bytes.size() > request_bytes_max) {
+    return abort(etcd_error(GrpcCode::invalid_argument, "request is too large"));
+  }
+  std::unique_ptr<ProtoMessage> request(method_->request().New());
+  if (!request->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return abort(
+        {GrpcCode::invalid_argument, "grpc: cannot parse the request message for this method"});
+  }
+  on_parsed_message(std::move(request));
+}
+
+void EtcdHandler::on_parsed_message(std::unique_ptr<ProtoMessage> request) {
+  if (status_) {
+    return;
+  }
+  if (is_running_) {
+    return dispatch(*request);
+  }
+  buffered_bytes_ += request->ByteSizeLong() + buffered_request_overhead;
+  if (buffered_bytes_ > buffered_bytes_max) {
+    return deny({ErrorCode::busy, ""});
+  }
+  buffered_.push_back(std::move(request));
+}
+
+void EtcdHandler::on_half_close() {
+  is_half_closed_ = true;
+  if (is_running_) {
+    on_requests_done();
+  }
+}
+
+// ---- responses ----
+
+void EtcdHandler::pull(GrpcOutputCallback callback) {
+  pull_ = std::move(callback);
+  if (response_ || status_) {
+    flush();
+  } else if (is_running_) {
+    const auto self = shared_from_this();
+    on_writable();
+  }
+}
+
+void EtcdHandler::send_message(const ProtoMessage& response) {
+  if (status_) {
+    return;
+  }
+  ensure(!response_, "a handler sends a response only after the previous one was pulled");
+  response_ = encode_(response);
+  flush();
+}
+
+void EtcdHandler::finish(GrpcStatus status) {
+  if (!status_) {
+    status_ = std::move(status);
+    flush();
+  }
+}
+
+void EtcdHandler::abort(GrpcStatus status) {
+  response_.reset();
+  status_ = std::move(status);
+  flush();
+}
+
+// The callback may call pull() or release this handler, so no member is used after it.
+void EtcdHandler::flush() {
+  if (const GrpcOutputCallback callback = std::exchange(pull_, nullptr)) {
+    response_ ? callback(*std::exchange(response_, std::nullopt)) : callback(*status_);
+  }
 }
 
 }  // namespace graftd

@@ -1,98 +1,180 @@
 #pragma once
 
+#include "net/auth/auth_context.hpp"
 #include "net/etcd/service_context.hpp"
 #include "net/grpc/call.hpp"
 
+#include <cstddef>
 #include <functional>
 #include <google/protobuf/message.h>
-#include <list>
 #include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
+
+// Each etcd RPC is served by one handler object, whether it arrived by gRPC (grpc_calls.cpp) or by
+// the JSON gateway (gateway.cpp). A method derives from UnaryHandler or StreamHandler. Their base
+// class EtcdHandler does what is common to all methods:
+//
+// * It authenticates the client, and buffers the requests that arrive in the meantime.
+// * It enforces etcd's "hasleader" metadata.
+// * It aborts a long-lived call when the client's access is revoked or the leader is lost.
+// * It encodes each response and holds it until the transport pulls it.
+//
+// Lifetime: the transport owns the handler through a shared_ptr, and cancels the call by releasing
+// that pointer. Every callback that a handler passes to other code must therefore be wrapped in
+// if_alive(). The transport may release the handler from within send() or finish(); if_alive() and
+// pull() keep the handler alive until they return.
+//
+// Handlers are not thread-safe: use them only on the thread of their EtcdStore.
 
 namespace graftd {
 
+struct EtcdMethod;
+
 using ProtoMessage = google::protobuf::Message;
 
-// What comes next of an answer: a message, or its end.
-using EtcdNext = std::variant<std::unique_ptr<ProtoMessage>, GrpcStatus>;
-using EtcdTake = std::function<void(EtcdNext)>;
+// Completes a unary call with a response or an error. Must be called exactly once.
+template <class Response>
+using EtcdReply = std::function<void(std::variant<Response, GrpcStatus>)>;
 
-// A GrpcCall whose messages are read, whatever they came in: protobuf's bytes or JSON. Who takes an
-// answer may let go of the call at once: so a call that has more to do holds itself meanwhile.
-class EtcdCall {
- public:
-  virtual ~EtcdCall() = default;
-  virtual void hear(const ProtoMessage& message) = 0;
-
-  virtual void hear_end() {}
-
-  virtual void next(EtcdTake take) = 0;
+// The properties of a call that the transport determines.
+struct EtcdCallOptions {
+  Visitor credentials;
+  // True if the client sent the metadata "hasleader: true".
+  bool requires_leader = false;
+  // Serializes a response in the format of the transport.
+  std::string (*encode)(const ProtoMessage& response) = nullptr;
 };
 
-// What is to be told, for whoever takes it, one after the other.
-class EtcdOutlet {
+// The base class of UnaryHandler and StreamHandler. The public functions are for the transport.
+class EtcdHandler : public GrpcCall, public std::enable_shared_from_this<EtcdHandler> {
  public:
-  void put(EtcdNext next) {
-    if (take_) {
-      return std::exchange(take_, nullptr)(std::move(next));
-    }
-    waiting_.push_back(std::move(next));
-  }
+  // Creates the handler for one call of `method` and starts authentication. Never returns null: the
+  // status of a rejected call is delivered through pull(). `method` must outlive the handler.
+  static std::shared_ptr<EtcdHandler> open(const EtcdMethod& method,
+                                           const std::shared_ptr<EtcdStore>& store,
+                                           EtcdCallOptions options);
 
-  void next(EtcdTake take) {
-    if (waiting_.empty()) {
-      take_ = std::move(take);
-      return;
-    }
-    EtcdNext first = std::move(waiting_.front());
-    waiting_.pop_front();
-    take(std::move(first));
-  }
+  // Parses a request in protobuf's binary format. Aborts the call if it is too large or malformed.
+  void on_message(std::string_view bytes) final;
 
-  // Somebody waits for something.
-  bool is_wanted() const { return take_ != nullptr; }
+  // Accepts a request that the transport has parsed. It must have the method's request type.
+  void on_parsed_message(std::unique_ptr<ProtoMessage> request);
+
+  void on_half_close() final;
+  void pull(GrpcOutputCallback callback) final;
+
+ protected:
+  // Returns the store, which submits requests with this client's permissions. Not available in
+  // constructors.
+  EtcdStore& store() const { return *store_; }
+
+  // Sends a response. Only one response can wait for the transport, so each response after the
+  // first requires is_writable(). Does nothing if the call has ended.
+  void send_message(const ProtoMessage& response);
+
+  // Ends the call with `status`, after any waiting response. Does nothing if the call has ended.
+  void finish(GrpcStatus status);
+
+  // Returns true if the call is running and the transport is waiting for a response.
+  bool is_writable() const { return is_running_ && pull_ != nullptr; }
+
+  // Returns true if the client will send no more requests.
+  bool is_half_closed() const { return is_half_closed_; }
+
+  // Wraps `callback` so that it does nothing once this handler has been destroyed, and keeps the
+  // handler alive while it runs. `callback` may therefore capture `this`.
+  template <class Callback>
+  auto if_alive(Callback callback) {
+    return [weak = weak_from_this(), callback = std::move(callback)](auto&&... arguments) {
+      if (const auto self = weak.lock()) {
+        callback(std::forward<decltype(arguments)>(arguments)...);
+      }
+    };
+  }
 
  private:
-  EtcdTake take_;
-  std::list<EtcdNext> waiting_;  // empty while somebody waits; then a list costs nothing
-};
+  // Passes a request of an authenticated client to the method.
+  virtual void dispatch(const ProtoMessage& request) = 0;
 
-template <class Told>
-using EtcdReply = std::function<void(std::variant<Told, GrpcStatus>)>;
+  // Called when is_writable() becomes true.
+  virtual void on_writable() {}
 
-// The whole answer to one request.
-template <class Told>
-void put_answer(EtcdOutlet& out, std::variant<Told, GrpcStatus> told) {
-  if (auto* status = std::get_if<GrpcStatus>(&told)) {
-    return out.put(std::move(*status));
-  }
-  out.put(std::make_unique<Told>(std::move(std::get<Told>(told))));
-  out.put(GrpcStatus{});
-}
+  // Called when is_half_closed() becomes true while the call is running.
+  virtual void on_requests_done() {}
 
-// One request, one answer. `answer(store, asked, reply)` calls its reply once, now or later.
-template <class Asked, class Told, auto answer>
-class EtcdQuestion : public EtcdCall,
-                     public std::enable_shared_from_this<EtcdQuestion<Asked, Told, answer>> {
- public:
-  explicit EtcdQuestion(std::shared_ptr<EtcdStore> store) : store_(std::move(store)) {}
+  void start(Visitor credentials, bool requires_leader);
+  // Authenticates the client if a linearizable read through `anonymous` succeeds within an election
+  // timeout, and aborts the call otherwise.
+  void await_election(EtcdStore& anonymous);
+  void authenticate();
+  void on_authenticated();
+  void deny(const Refused& error);
+  // Ends the call with `status` immediately, discarding any waiting response or status.
+  void abort(GrpcStatus status);
+  // Passes the waiting response, or else the final status, to a pending pull().
+  void flush();
 
-  void hear(const ProtoMessage& message) override {
-    answer(*store_,
-           static_cast<const Asked&>(message),
-           [weak = this->weak_from_this()](std::variant<Told, GrpcStatus> told) {
-             if (const auto self = weak.lock()) {
-               put_answer(self->out_, std::move(told));
-             }
-           });
-  }
-
-  void next(EtcdTake take) override { out_.next(std::move(take)); }
-
- private:
+  const EtcdMethod* method_ = nullptr;
   std::shared_ptr<EtcdStore> store_;
-  EtcdOutlet out_;
+  std::string (*encode_)(const ProtoMessage& response) = nullptr;
+  // Registered with the store, which holds only a weak pointer to it.
+  std::shared_ptr<std::function<void()>> on_leader_lost_;
+
+  bool is_running_ = false;  // The client has been authenticated, or does not need to be.
+  bool is_half_closed_ = false;
+  std::vector<std::unique_ptr<ProtoMessage>> buffered_;  // Requests received before is_running_.
+  std::size_t buffered_bytes_ = 0;
+
+  GrpcOutputCallback pull_;              // Set while the transport is waiting for output.
+  std::optional<std::string> response_;  // An encoded response that has not been pulled yet.
+  std::optional<GrpcStatus> status_;     // Set once the call has ended.
+};
+
+// The handler of a method with one request and one response.
+template <class Request, class Response>
+class UnaryHandler : public EtcdHandler {
+ protected:
+  // Handles the request, which is valid only during this call. The implementation must call
+  // respond() once, immediately or later.
+  virtual void on_request(const Request& request) = 0;
+
+  // Ends the call with a response or an error.
+  void respond(std::variant<Response, GrpcStatus>&& result) {
+    if (auto* error = std::get_if<GrpcStatus>(&result)) {
+      return finish(std::move(*error));
+    }
+    send_message(std::get<Response>(result));
+    finish({});
+  }
+
+ private:
+  void dispatch(const ProtoMessage& request) final {
+    on_request(static_cast<const Request&>(request));
+  }
+};
+
+// The handler of a method with a stream of responses. To apply back-pressure, an implementation
+// overrides on_writable() and produces a response only when is_writable() is true. It ends the
+// stream with finish().
+template <class Request, class Response>
+class StreamHandler : public EtcdHandler {
+ protected:
+  // Handles one request, which is valid only during this call. The client can send any number of
+  // requests, even if the method is declared with a single one.
+  virtual void on_request(const Request& request) = 0;
+
+  // Sends a response, under the conditions of send_message().
+  void send(const Response& response) { send_message(response); }
+
+ private:
+  void dispatch(const ProtoMessage& request) final {
+    on_request(static_cast<const Request&>(request));
+  }
 };
 
 }  // namespace graftd

@@ -3,10 +3,12 @@
 #include "core/json_writer.hpp"
 #include "net/base64.hpp"
 
-#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/stream_parser.hpp>
 #include <boost/json/value.hpp>
 
 #include <algorithm>
+#include <array>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/util/json_util.h>
 #include <utility>
@@ -48,59 +50,44 @@ bool is_strict(const json::value& value, const Descriptor& message) {
 
 }  // namespace
 
-namespace {
-
-// Where the first object ends; the length of the text if it does not.
-std::size_t end_of_object(std::string_view text) {
-  std::size_t depth = 0;
-  bool in_string = false;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    if (in_string) {
-      at += c == '\\' ? 1 : 0;
-      in_string = c != '"';
-    } else if (c == '"') {
-      in_string = true;
-    } else if (c == '{' || c == '[') {
-      ++depth;
-    } else if ((c == '}' || c == ']') && --depth == 0) {
-      return at + 1;
-    }
+std::optional<JsonBody> split_json(std::string_view body, const Descriptor& type) {
+  std::string_view rest = body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
+  if (rest.empty()) {
+    rest = "{}";
   }
-  return text.size();
-}
-
-}  // namespace
-
-std::variant<std::vector<std::string>, std::string> split_json(std::string_view body) {
-  constexpr std::string_view space = " \t\r\n";
-  std::vector<std::string> documents;
-  for (;;) {
-    body.remove_prefix(std::min(body.find_first_not_of(space), body.size()));
-    if (body.empty()) {
+  std::array<unsigned char, 4096> scratch;  // Saves the parser an allocation for small documents.
+  json::stream_parser parser({}, {}, scratch.data(), scratch.size());
+  JsonBody result;
+  while (!rest.empty()) {
+    if (rest.front() != '{') {
+      return std::nullopt;
+    }
+    // The parser consumes one document and the whitespace after it.
+    parser.reset();
+    boost::system::error_code failure;
+    const std::size_t size = parser.write_some(rest.data(), rest.size(), failure);
+    if (!failure && !parser.done()) {
+      parser.finish(failure);
+    }
+    if (failure) {
+      if (result.error.empty()) {
+        result.error = "invalid JSON: " + failure.message();
+      }
       break;
     }
-    if (body.front() != '{') {
-      return std::string("the body is not a JSON object");
+    if (result.error.empty()) {
+      if (is_strict(parser.release(), type)) {
+        result.documents.push_back(rest.substr(0, size));
+      } else {
+        result.error = "invalid request: a bytes field is not valid base64";
+      }
     }
-    documents.emplace_back(body.substr(0, end_of_object(body)));
-    body.remove_prefix(documents.back().size());
+    rest.remove_prefix(size);
   }
-  if (documents.empty()) {
-    documents.emplace_back("{}");
-  }
-  return documents;
+  return result;
 }
 
 std::string read_json(std::string_view text, ProtoMessage& message) {
-  boost::system::error_code failure;
-  const json::value value = json::parse(json::string_view(text), failure);
-  if (failure) {
-    return "invalid JSON: " + failure.message();
-  }
-  if (!is_strict(value, *message.GetDescriptor())) {
-    return "invalid request: a bytes field is not valid base64";
-  }
   google::protobuf::util::JsonParseOptions options;
   options.ignore_unknown_fields = true;
   const auto status =
@@ -141,22 +128,24 @@ unsigned http_status_of(GrpcCode code) {
   return 500;
 }
 
+// Error messages can quote the client's bytes, and Boost.JSON does not replace invalid UTF-8.
 HttpResponse json_failure(const GrpcStatus& status) {
-  std::string text;
-  append_json_string(text, status.message);
-  return json_response(http_status_of(status.code),
-                       "{\"error\":" + text + ",\"message\":" + text +
-                           ",\"code\":" + std::to_string(static_cast<int>(status.code)) + "}");
+  const std::string message = valid_utf8(status.message);
+  const json::object body = {
+      {"error", message}, {"message", message}, {"code", static_cast<int>(status.code)}};
+  return json_response(http_status_of(status.code), json::serialize(body));
 }
 
 std::string stream_failure(const GrpcStatus& status) {
-  const unsigned http = http_status_of(status.code);
-  std::string text;
-  append_json_string(text, status.message);
-  const std::string code = std::to_string(static_cast<int>(status.code));
-  return "{\"error\":{\"code\":" + code + ",\"grpc_code\":" + code +
-         ",\"http_code\":" + std::to_string(http) + ",\"message\":" + text + ",\"http_status\":\"" +
-         std::string(reason_phrase(http)) + "\"}}\n";
+  const unsigned http_status = http_status_of(status.code);
+  json::object error = {
+      {"code", static_cast<int>(status.code)},
+      {"grpc_code", static_cast<int>(status.code)},
+      {"http_code", http_status},
+      {"message", valid_utf8(status.message)},
+      {"http_status", reason_phrase(http_status)},
+  };
+  return json::serialize(json::object{{"error", std::move(error)}}) + "\n";
 }
 
 }  // namespace graftd

@@ -3,19 +3,31 @@
 #include "net/etcd/handler.hpp"
 #include "net/http/message.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 // Messages as etcd's JSON gateway has them.
 
 namespace graftd {
 
-// The documents of a body, which may be several behind each other; an empty one is {}. Or why not.
-std::variant<std::vector<std::string>, std::string> split_json(std::string_view body);
+// A request body, which may hold several JSON objects in sequence.
+struct JsonBody {
+  // The objects before the first invalid one. They point into the body.
+  std::vector<std::string_view> documents;
+  // Describes the first invalid object; empty if all are valid.
+  std::string error;
+};
 
-// What is wrong; empty: it is read.
+// Splits `body` into JSON objects that represent messages of `type`. An object is invalid if it is
+// malformed, is nested more than 32 levels deep, or has a bytes field that is not padded standard
+// base64. An empty body counts as "{}". Returns nullopt if the body has anything other than an
+// object at the top level. The text after a malformed object is not examined.
+std::optional<JsonBody> split_json(std::string_view body, const google::protobuf::Descriptor& type);
+
+// Parses one document from split_json() into `message`, ignoring unknown fields. Returns an error
+// message, or an empty string on success.
 std::string read_json(std::string_view text, ProtoMessage& message);
 std::string to_json(const ProtoMessage& message);
 

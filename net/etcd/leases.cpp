@@ -25,70 +25,56 @@ LeaseId lease_of(std::int64_t id) { return {static_cast<std::uint64_t>(id)}; }
 
 std::int64_t id_of(LeaseId lease) { return static_cast<std::int64_t>(lease.value); }
 
-class KeepAlive : public EtcdCall, public std::enable_shared_from_this<KeepAlive> {
- public:
-  explicit KeepAlive(std::shared_ptr<EtcdStore> store) : store_(std::move(store)) {}
+// Renews one lease at a time, and only while the client is reading the responses.
+class KeepAliveHandler final
+    : public StreamHandler<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse> {
+  // Requests beyond this limit are dropped. A client repeats them before its leases expire.
+  static constexpr std::size_t pending_max = 10'000;
 
-  void hear(const ProtoMessage& message) override {
-    if (asked_.size() < asked_max) {
-      asked_.push_back(static_cast<const pb::LeaseKeepAliveRequest&>(message).id());
-      go_on();
+  void on_request(const pb::LeaseKeepAliveRequest& request) override {
+    if (pending_.size() < pending_max) {
+      pending_.push_back(request.id());
+      renew_next();
     }
   }
 
-  void hear_end() override {
-    is_last_ = true;
-    go_on();
-  }
+  void on_requests_done() override { renew_next(); }
 
-  void next(EtcdTake take) override {
-    take_ = std::move(take);
-    go_on();
-  }
+  void on_writable() override { renew_next(); }
 
- private:
-  // A client that waits for no answer needs none: it asks again before its leases end.
-  static constexpr std::size_t asked_max = 10'000;
-
-  void go_on() {
-    if (!take_ || is_asking_) {
+  void renew_next() {
+    if (!is_writable() || is_renewing_) {
       return;
     }
-    if (asked_.empty()) {
-      if (is_last_) {
-        std::exchange(take_, nullptr)(GrpcStatus{});
+    if (pending_.empty()) {
+      if (is_half_closed()) {
+        finish({});
       }
       return;
     }
-    is_asking_ = true;
-    const std::int64_t id = asked_.front();
-    asked_.pop_front();
-    store_->ask(RenewRequest{lease_of(id)}, [weak = weak_from_this(), id](const Answer& answer) {
-      if (const auto self = weak.lock()) {
-        self->tell(id, answer);
-      }
-    });
+    is_renewing_ = true;
+    const std::int64_t id = pending_.front();
+    pending_.pop_front();
+    store().ask(RenewRequest{lease_of(id)},
+                if_alive([this, id](const Answer& answer) { on_renewed(id, answer); }));
   }
 
-  // Of a lease that has ended no time is told: that is how clients learn of it.
-  void tell(std::int64_t id, const Answer& answer) {
-    is_asking_ = false;
+  // As in etcd, a TTL of 0 informs the client that the lease no longer exists.
+  void on_renewed(std::int64_t id, const Answer& answer) {
+    is_renewing_ = false;
     const auto* renewed = std::get_if<Renewed>(&answer.outcome);
     if (renewed == nullptr && !std::holds_alternative<Missing>(answer.outcome)) {
-      return std::exchange(take_, nullptr)(status_of(answer.outcome));
+      return finish(status_of(answer.outcome));
     }
-    auto told = std::make_unique<pb::LeaseKeepAliveResponse>();
-    store_->write_header(*told->mutable_header(), answer);
-    told->set_id(id);
-    told->set_ttl(renewed != nullptr ? seconds_of(renewed->time) : 0);
-    std::exchange(take_, nullptr)(std::move(told));
+    pb::LeaseKeepAliveResponse response;
+    store().write_header(*response.mutable_header(), answer);
+    response.set_id(id);
+    response.set_ttl(renewed != nullptr ? seconds_of(renewed->time) : 0);
+    send(response);
   }
 
-  std::shared_ptr<EtcdStore> store_;
-  std::deque<std::int64_t> asked_;
-  EtcdTake take_;
-  bool is_asking_ = false;
-  bool is_last_ = false;
+  std::deque<std::int64_t> pending_;  // The IDs of the leases that have yet to be renewed.
+  bool is_renewing_ = false;
 };
 
 }  // namespace
@@ -173,8 +159,8 @@ void answer_leases(EtcdStore& store,
   });
 }
 
-std::shared_ptr<EtcdCall> keep_leases_alive(std::shared_ptr<EtcdStore> store) {
-  return std::make_shared<KeepAlive>(std::move(store));
+std::shared_ptr<EtcdHandler> make_keep_alive_handler() {
+  return std::make_shared<KeepAliveHandler>();
 }
 
 }  // namespace graftd

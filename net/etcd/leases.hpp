@@ -19,7 +19,7 @@ void answer_leases(EtcdStore& store,
                    const etcdserverpb::LeaseLeasesRequest& asked,
                    const EtcdReply<etcdserverpb::LeaseLeasesResponse>& reply);
 
-// Signs of life, as many as the client sends, each with an answer.
-std::shared_ptr<EtcdCall> keep_leases_alive(std::shared_ptr<EtcdStore> store);
+// Creates a handler for LeaseKeepAlive, which renews a lease and responds once per request.
+std::shared_ptr<EtcdHandler> make_keep_alive_handler();
 
 }  // namespace graftd

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -190,43 +191,33 @@ void write_place(pb::CampaignResponse& told, const Place& place) {
   leader.set_lease(static_cast<std::int64_t>(place.lease.value));
 }
 
-template <class Asked, class Told>
-class Waiting : public EtcdCall, public std::enable_shared_from_this<Waiting<Asked, Told>> {
- public:
-  explicit Waiting(std::shared_ptr<EtcdStore> store) : store_(std::move(store)) {}
-
-  void hear(const ProtoMessage& message) override {
-    const auto& asked = static_cast<const Asked&>(message);
+// Serves Lock and Campaign. Canceling the call destroys the Place, which deletes the waiting key.
+template <class Request, class Response>
+class AcquireHandler final : public UnaryHandler<Request, Response> {
+  void on_request(const Request& request) override {
     place_ = std::make_shared<Place>(
-        store_,
-        asked.name(),
-        value_of(asked),
-        LeaseId{static_cast<std::uint64_t>(asked.lease())},
-        [weak = this->weak_from_this()](const std::variant<Answer, GrpcStatus>& how) {
-          if (const auto self = weak.lock()) {
-            self->tell(how);
-          }
-        });
+        this->store().shared_from_this(),
+        request.name(),
+        value_of(request),
+        LeaseId{static_cast<std::uint64_t>(request.lease())},
+        this->if_alive(
+            [this](const std::variant<Answer, GrpcStatus>& result) { on_wait_over(result); }));
     place_->begin();
   }
 
-  void next(EtcdTake take) override { out_.next(std::move(take)); }
-
- private:
-  void tell(const std::variant<Answer, GrpcStatus>& how) {
-    if (const auto* status = std::get_if<GrpcStatus>(&how)) {
-      return out_.put(*status);
+  void on_wait_over(const std::variant<Answer, GrpcStatus>& result) {
+    if (const auto* error = std::get_if<GrpcStatus>(&result)) {
+      return this->respond(*error);
     }
-    const auto& answer = std::get<Answer>(how);
-    Told told;
-    store_->write_header(*told.mutable_header(), answer, std::get<Listed>(answer.outcome).current);
-    write_place(told, *place_);
-    put_answer<Told>(out_, std::move(told));
+    const auto& answer = std::get<Answer>(result);
+    Response response;
+    this->store().write_header(
+        *response.mutable_header(), answer, std::get<Listed>(answer.outcome).current);
+    write_place(response, *place_);
+    this->respond(std::move(response));
   }
 
-  std::shared_ptr<EtcdStore> store_;
   std::shared_ptr<Place> place_;
-  EtcdOutlet out_;
 };
 
 // What only the leader may do.
@@ -247,83 +238,81 @@ void act_as_leader(EtcdStore& store,
   });
 }
 
-class Observer : public EtcdCall, public std::enable_shared_from_this<Observer> {
- public:
-  explicit Observer(std::shared_ptr<EtcdStore> store) : store_(std::move(store)) {}
-
-  void hear(const ProtoMessage& message) override {
-    name_ = static_cast<const pb::LeaderRequest&>(message).name();
-    look();
+// Alternates between reading the candidates and watching them for a change. After it has sent a
+// leader, it continues only when the client has received that response.
+class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderResponse> {
+  void on_request(const pb::LeaderRequest& request) override {
+    if (!candidates_) {  // The method has one request; any others are ignored.
+      candidates_ = below(request.name());
+      read_candidates();
+    }
   }
 
-  void next(EtcdTake take) override {
-    const auto self = shared_from_this();
-    out_.next(std::move(take));
-    if (!is_asking_ && seen_ != Revision{} && out_.is_wanted()) {
+  void on_writable() override {
+    if (candidates_ && !is_request_pending_) {
       await_change();
     }
   }
 
- private:
-  template <class Wanted, class GoOn>
-  void ask(Request request, Duration patience, GoOn go_on) {
-    is_asking_ = true;
-    store_->ask(
-        std::move(request), patience, [weak = weak_from_this(), go_on](const Answer& answer) {
-          const auto self = weak.lock();
-          if (self == nullptr) {
-            return;
-          }
-          self->is_asking_ = false;
-          if (const auto* wanted = std::get_if<Wanted>(&answer.outcome)) {
-            return go_on(*self, answer, *wanted);
-          }
-          is_compacted(answer.outcome) ? self->look() : self->out_.put(status_of(answer.outcome));
-        });
+  // Submits `request` and calls `on_success` if the outcome is an `Expected`. After a compaction
+  // the current candidates are read; any other outcome ends the stream.
+  template <class Expected, class Callback>
+  void submit(Request request, Duration timeout, Callback on_success) {
+    is_request_pending_ = true;
+    const auto on_answer = [this, on_success](const Answer& answer) {
+      is_request_pending_ = false;
+      if (const auto* expected = std::get_if<Expected>(&answer.outcome)) {
+        return on_success(answer, *expected);
+      }
+      is_compacted(answer.outcome) ? read_candidates() : finish(status_of(answer.outcome));
+    };
+    store().ask(std::move(request), timeout, if_alive(on_answer));
   }
 
   // Reads the candidates as of revision `at`, so that no leader and no proclaimed value is skipped.
   // This member has that revision, since its watch reported it. With 0 the current ones are read.
-  void look(Revision at = {}) {
+  void read_candidates(Revision at = {}) {
     const ReadLevel level = at == Revision{} ? ReadLevel::linearizable : ReadLevel::local;
-    ask<Listed>(ListRequest{.keys = below(name_), .at = at, .level = level},
-                EtcdStore::patience,
-                [](Observer& self, const Answer& answer, const Listed& listed) {
-                  self.seen_ = listed.revision;
-                  const Cell* leader = oldest_of(listed.listing.cells);
-                  if (leader == nullptr || leader->versioned.revision == self.told_) {
-                    return self.await_change();
-                  }
-                  self.told_ = leader->versioned.revision;
-                  auto told = std::make_unique<pb::LeaderResponse>();
-                  self.store_->write_header(*told->mutable_header(), answer, listed.revision);
-                  write_key_value(*told->mutable_kv(), *leader);
-                  self.out_.put(std::move(told));
-                });
+    submit<Listed>(
+        ListRequest{.keys = *candidates_, .at = at, .level = level},
+        EtcdStore::patience,
+        [this](const Answer& answer, const Listed& listed) { on_candidates(answer, listed); });
+  }
+
+  void on_candidates(const Answer& answer, const Listed& listed) {
+    seen_ = listed.revision;
+    const Cell* leader = oldest_of(listed.listing.cells);
+    if (leader == nullptr || leader->versioned.revision == sent_) {
+      return await_change();
+    }
+    sent_ = leader->versioned.revision;
+    pb::LeaderResponse response;
+    store().write_header(*response.mutable_header(), answer, listed.revision);
+    write_key_value(*response.mutable_kv(), *leader);
+    send(response);
   }
 
   void await_change() {
-    ask<Watched>(WatchRequest{.keys = below(name_), .from = seen_.next(), .continues = true},
-                 between_looks,
-                 [](Observer& self, const Answer&, const Watched& it) {
-                   self.seen_ = it.told.next.prev();
-                   it.told.events.empty() ? self.await_change()
-                                          : self.look(it.told.events.front().at);
-                 });
+    submit<Watched>(WatchRequest{.keys = *candidates_, .from = seen_.next(), .continues = true},
+                    between_looks,
+                    [this](const Answer&, const Watched& watched) {
+                      const KeyEvents& batch = watched.told;
+                      seen_ = batch.next.prev();
+                      batch.events.empty() ? await_change()
+                                           : read_candidates(batch.events.front().at);
+                    });
   }
 
-  std::shared_ptr<EtcdStore> store_;
-  std::string name_;
-  Revision seen_;
-  Revision told_;
-  bool is_asking_ = false;
-  EtcdOutlet out_;
+  std::optional<KeyRange> candidates_;  // The keys of the election; empty before the request.
+  Revision seen_;                       // Changes up to this revision have been examined.
+  Revision sent_;                       // The mod revision of the leader key that was sent last.
+  bool is_request_pending_ = false;
 };
 
 }  // namespace
 
-std::shared_ptr<EtcdCall> await_lock(std::shared_ptr<EtcdStore> store) {
-  return std::make_shared<Waiting<pb::LockRequest, pb::LockResponse>>(std::move(store));
+std::shared_ptr<EtcdHandler> make_lock_handler() {
+  return std::make_shared<AcquireHandler<pb::LockRequest, pb::LockResponse>>();
 }
 
 void answer_unlock(EtcdStore& store,
@@ -332,8 +321,8 @@ void answer_unlock(EtcdStore& store,
   decide(store, EraseKeys{.keys = only(asked.key())}, reply);
 }
 
-std::shared_ptr<EtcdCall> await_leadership(std::shared_ptr<EtcdStore> store) {
-  return std::make_shared<Waiting<pb::CampaignRequest, pb::CampaignResponse>>(std::move(store));
+std::shared_ptr<EtcdHandler> make_campaign_handler() {
+  return std::make_shared<AcquireHandler<pb::CampaignRequest, pb::CampaignResponse>>();
 }
 
 void answer_proclaim(EtcdStore& store,
@@ -371,8 +360,6 @@ void answer_resign(EtcdStore& store,
   act_as_leader(store, asked.leader(), EraseKeys{.keys = only(asked.leader().key())}, reply);
 }
 
-std::shared_ptr<EtcdCall> observe_leaders(std::shared_ptr<EtcdStore> store) {
-  return std::make_shared<Observer>(std::move(store));
-}
+std::shared_ptr<EtcdHandler> make_observe_handler() { return std::make_shared<ObserveHandler>(); }
 
 }  // namespace graftd

@@ -9,12 +9,14 @@ namespace graftd {
 // Etcd's services for locks and elections: whoever has the oldest key below a name holds the lock,
 // or leads. Each key hangs on a lease, so that nobody holds it for longer than he lives.
 
-std::shared_ptr<EtcdCall> await_lock(std::shared_ptr<EtcdStore> store);
+// Creates a handler for Lock, which responds when the client holds the lock.
+std::shared_ptr<EtcdHandler> make_lock_handler();
 void answer_unlock(EtcdStore& store,
                    const etcdserverpb::UnlockRequest& asked,
                    const EtcdReply<etcdserverpb::UnlockResponse>& reply);
 
-std::shared_ptr<EtcdCall> await_leadership(std::shared_ptr<EtcdStore> store);
+// Creates a handler for Campaign, which responds when the client has been elected.
+std::shared_ptr<EtcdHandler> make_campaign_handler();
 void answer_proclaim(EtcdStore& store,
                      const etcdserverpb::ProclaimRequest& asked,
                      const EtcdReply<etcdserverpb::ProclaimResponse>& reply);
@@ -24,7 +26,7 @@ void answer_leader(EtcdStore& store,
 void answer_resign(EtcdStore& store,
                    const etcdserverpb::ResignRequest& asked,
                    const EtcdReply<etcdserverpb::ResignResponse>& reply);
-// Each leader, as long as the client listens.
-std::shared_ptr<EtcdCall> observe_leaders(std::shared_ptr<EtcdStore> store);
+// Creates a handler for Observe, which streams each leader and each value that it proclaims.
+std::shared_ptr<EtcdHandler> make_observe_handler();
 
 }  // namespace graftd

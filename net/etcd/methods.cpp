@@ -28,123 +28,142 @@ void answer_health(EtcdStore& /*store*/,
   reply(std::move(told));
 }
 
-// Of a function that answers: what it is asked, and what it tells.
-template <class Asked, class Told>
-std::pair<Asked, Told> messages_of(void (*)(EtcdStore&, const Asked&, const EtcdReply<Told>&));
+// Deduces the message types of a function that implements a unary method.
+template <class Request, class Response>
+std::pair<Request, Response> messages_of(void (*)(EtcdStore&,
+                                                  const Request&,
+                                                  const EtcdReply<Response>&));
 
-// One request, one answer.
-template <auto answer>
-constexpr EtcdMethod question(Need need,
-                              std::string_view name,
-                              std::string_view path = {},
-                              std::string_view also = {}) {
-  using Asked = typename decltype(messages_of(answer))::first_type;
-  using Told = typename decltype(messages_of(answer))::second_type;
+// The handler of a unary method that has no state of its own. `function` implements the method.
+template <class Request, class Response, auto function>
+class FunctionHandler final : public UnaryHandler<Request, Response> {
+  void on_request(const Request& request) override {
+    function(
+        this->store(), request, this->if_alive([this](std::variant<Response, GrpcStatus>&& result) {
+          this->respond(std::move(result));
+        }));
+  }
+};
+
+// Describes a unary method that `function` implements.
+template <auto function>
+constexpr EtcdMethod unary(Need need,
+                           std::string_view name,
+                           std::string_view path = {},
+                           std::string_view also = {}) {
+  using Request = typename decltype(messages_of(function))::first_type;
+  using Response = typename decltype(messages_of(function))::second_type;
   return {.need = need,
           .name = name,
           .path = path,
-          .request = []() -> const ProtoMessage& { return Asked::default_instance(); },
-          .open = [](std::shared_ptr<EtcdStore> store) -> std::shared_ptr<EtcdCall> {
-            return std::make_shared<EtcdQuestion<Asked, Told, answer>>(std::move(store));
+          .request = []() -> const ProtoMessage& { return Request::default_instance(); },
+          .make_handler = []() -> std::shared_ptr<EtcdHandler> {
+            return std::make_shared<FunctionHandler<Request, Response, function>>();
           },
           .also = also};
 }
 
-template <class Asked>
+// Describes a method with a stream of responses.
+template <class Request>
 constexpr EtcdMethod stream(Need need,
                             std::string_view name,
                             std::string_view path,
-                            std::shared_ptr<EtcdCall> (*open)(std::shared_ptr<EtcdStore>)) {
+                            std::shared_ptr<EtcdHandler> (*make_handler)()) {
   return {.need = need,
           .name = name,
           .path = path,
-          .request = []() -> const ProtoMessage& { return Asked::default_instance(); },
-          .open = open,
+          .request = []() -> const ProtoMessage& { return Request::default_instance(); },
+          .make_handler = make_handler,
           .streams = true};
 }
 
-// One request, and an answer that may take long.
-template <class Asked>
+// Describes a method, unary or streaming, that can wait indefinitely for a response.
+template <class Request>
 constexpr EtcdMethod wait(Need need,
                           std::string_view name,
                           std::string_view path,
-                          std::shared_ptr<EtcdCall> (*open)(std::shared_ptr<EtcdStore>),
+                          std::shared_ptr<EtcdHandler> (*make_handler)(),
                           bool streams = false) {
-  EtcdMethod method = stream<Asked>(need, name, path, open);
+  EtcdMethod method = stream<Request>(need, name, path, make_handler);
   method.streams = streams;
   method.waits = true;
   return method;
 }
 
 constexpr std::array methods = {
-    question<answer_range>(Need::keys, "/etcdserverpb.KV/Range", "/kv/range"),
-    question<answer_put>(Need::keys, "/etcdserverpb.KV/Put", "/kv/put"),
-    question<answer_delete>(Need::keys, "/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
-    question<answer_transaction>(Need::keys, "/etcdserverpb.KV/Txn", "/kv/txn"),
-    question<answer_compaction>(Need::admin, "/etcdserverpb.KV/Compact", "/kv/compaction"),
-    wait<pb::WatchRequest>(Need::keys, "/etcdserverpb.Watch/Watch", "/watch", watch_keys, true),
-    question<answer_grant>(Need::keys, "/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
-    question<answer_revoke>(
+    unary<answer_range>(Need::keys, "/etcdserverpb.KV/Range", "/kv/range"),
+    unary<answer_put>(Need::keys, "/etcdserverpb.KV/Put", "/kv/put"),
+    unary<answer_delete>(Need::keys, "/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
+    unary<answer_transaction>(Need::keys, "/etcdserverpb.KV/Txn", "/kv/txn"),
+    unary<answer_compaction>(Need::admin, "/etcdserverpb.KV/Compact", "/kv/compaction"),
+    wait<pb::WatchRequest>(
+        Need::keys, "/etcdserverpb.Watch/Watch", "/watch", make_watch_handler, true),
+    unary<answer_grant>(Need::keys, "/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
+    unary<answer_revoke>(
         Need::keys, "/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke", "/kv/lease/revoke"),
-    stream<pb::LeaseKeepAliveRequest>(
-        Need::keys, "/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", keep_leases_alive),
-    question<answer_time_to_live>(Need::keys,
-                                  "/etcdserverpb.Lease/LeaseTimeToLive",
-                                  "/lease/timetolive",
-                                  "/kv/lease/timetolive"),
-    question<answer_leases>(
+    stream<pb::LeaseKeepAliveRequest>(Need::keys,
+                                      "/etcdserverpb.Lease/LeaseKeepAlive",
+                                      "/lease/keepalive",
+                                      make_keep_alive_handler),
+    unary<answer_time_to_live>(Need::keys,
+                               "/etcdserverpb.Lease/LeaseTimeToLive",
+                               "/lease/timetolive",
+                               "/kv/lease/timetolive"),
+    unary<answer_leases>(
         Need::observe, "/etcdserverpb.Lease/LeaseLeases", "/lease/leases", "/kv/lease/leases"),
-    question<answer_members>(
-        Need::user, "/etcdserverpb.Cluster/MemberList", "/cluster/member/list"),
-    question<answer_add>(Need::admin, "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
-    question<answer_remove>(
+    unary<answer_members>(Need::user, "/etcdserverpb.Cluster/MemberList", "/cluster/member/list"),
+    unary<answer_add>(Need::admin, "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
+    unary<answer_remove>(
         Need::admin, "/etcdserverpb.Cluster/MemberRemove", "/cluster/member/remove"),
-    question<answer_promote>(
+    unary<answer_promote>(
         Need::admin, "/etcdserverpb.Cluster/MemberPromote", "/cluster/member/promote"),
-    question<answer_status>(Need::user, "/etcdserverpb.Maintenance/Status", "/maintenance/status"),
-    question<answer_alarm>(Need::observe, "/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm"),
-    question<answer_defragment>(
+    unary<answer_status>(Need::user, "/etcdserverpb.Maintenance/Status", "/maintenance/status"),
+    unary<answer_alarm>(Need::observe, "/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm"),
+    unary<answer_defragment>(
         Need::admin, "/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment"),
-    question<answer_hash>(Need::observe, "/etcdserverpb.Maintenance/Hash"),
-    question<answer_hash_kv>(
-        Need::observe, "/etcdserverpb.Maintenance/HashKV", "/maintenance/hash"),
-    stream<pb::SnapshotRequest>(
-        Need::admin, "/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", save_snapshot),
-    question<answer_move_leader>(
+    unary<answer_hash>(Need::observe, "/etcdserverpb.Maintenance/Hash"),
+    unary<answer_hash_kv>(Need::observe, "/etcdserverpb.Maintenance/HashKV", "/maintenance/hash"),
+    stream<pb::SnapshotRequest>(Need::admin,
+                                "/etcdserverpb.Maintenance/Snapshot",
+                                "/maintenance/snapshot",
+                                make_snapshot_handler),
+    unary<answer_move_leader>(
         Need::admin, "/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership"),
-    wait<pb::LockRequest>(Need::keys, "/v3lockpb.Lock/Lock", "/lock/lock", await_lock),
-    question<answer_unlock>(Need::keys, "/v3lockpb.Lock/Unlock", "/lock/unlock"),
+    wait<pb::LockRequest>(Need::keys, "/v3lockpb.Lock/Lock", "/lock/lock", make_lock_handler),
+    unary<answer_unlock>(Need::keys, "/v3lockpb.Lock/Unlock", "/lock/unlock"),
     wait<pb::CampaignRequest>(
-        Need::keys, "/v3electionpb.Election/Campaign", "/election/campaign", await_leadership),
-    question<answer_proclaim>(Need::keys, "/v3electionpb.Election/Proclaim", "/election/proclaim"),
-    question<answer_leader>(Need::keys, "/v3electionpb.Election/Leader", "/election/leader"),
-    wait<pb::LeaderRequest>(
-        Need::keys, "/v3electionpb.Election/Observe", "/election/observe", observe_leaders, true),
-    question<answer_resign>(Need::keys, "/v3electionpb.Election/Resign", "/election/resign"),
-    question<answer_auth_enable>(Need::admin, "/etcdserverpb.Auth/AuthEnable", "/auth/enable"),
-    question<answer_auth_disable>(Need::admin, "/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
-    question<answer_auth_status>(Need::user, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
-    question<answer_authenticate>(
+        Need::keys, "/v3electionpb.Election/Campaign", "/election/campaign", make_campaign_handler),
+    unary<answer_proclaim>(Need::keys, "/v3electionpb.Election/Proclaim", "/election/proclaim"),
+    unary<answer_leader>(Need::keys, "/v3electionpb.Election/Leader", "/election/leader"),
+    wait<pb::LeaderRequest>(Need::keys,
+                            "/v3electionpb.Election/Observe",
+                            "/election/observe",
+                            make_observe_handler,
+                            true),
+    unary<answer_resign>(Need::keys, "/v3electionpb.Election/Resign", "/election/resign"),
+    unary<answer_auth_enable>(Need::admin, "/etcdserverpb.Auth/AuthEnable", "/auth/enable"),
+    unary<answer_auth_disable>(Need::admin, "/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
+    unary<answer_auth_status>(Need::user, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
+    unary<answer_authenticate>(
         Need::nothing, "/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
-    question<answer_user_add>(Need::admin, "/etcdserverpb.Auth/UserAdd", "/auth/user/add"),
-    question<answer_user_get>(Need::admin, "/etcdserverpb.Auth/UserGet", "/auth/user/get"),
-    question<answer_user_list>(Need::admin, "/etcdserverpb.Auth/UserList", "/auth/user/list"),
-    question<answer_user_delete>(Need::admin, "/etcdserverpb.Auth/UserDelete", "/auth/user/delete"),
-    question<answer_user_password>(
+    unary<answer_user_add>(Need::admin, "/etcdserverpb.Auth/UserAdd", "/auth/user/add"),
+    unary<answer_user_get>(Need::admin, "/etcdserverpb.Auth/UserGet", "/auth/user/get"),
+    unary<answer_user_list>(Need::admin, "/etcdserverpb.Auth/UserList", "/auth/user/list"),
+    unary<answer_user_delete>(Need::admin, "/etcdserverpb.Auth/UserDelete", "/auth/user/delete"),
+    unary<answer_user_password>(
         Need::admin, "/etcdserverpb.Auth/UserChangePassword", "/auth/user/changepw"),
-    question<answer_user_grant>(
-        Need::admin, "/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant"),
-    question<answer_user_revoke>(
+    unary<answer_user_grant>(Need::admin, "/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant"),
+    unary<answer_user_revoke>(
         Need::admin, "/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke"),
-    question<answer_role_add>(Need::admin, "/etcdserverpb.Auth/RoleAdd", "/auth/role/add"),
-    question<answer_role_get>(Need::admin, "/etcdserverpb.Auth/RoleGet", "/auth/role/get"),
-    question<answer_role_list>(Need::admin, "/etcdserverpb.Auth/RoleList", "/auth/role/list"),
-    question<answer_role_delete>(Need::admin, "/etcdserverpb.Auth/RoleDelete", "/auth/role/delete"),
-    question<answer_role_grant>(
+    unary<answer_role_add>(Need::admin, "/etcdserverpb.Auth/RoleAdd", "/auth/role/add"),
+    unary<answer_role_get>(Need::admin, "/etcdserverpb.Auth/RoleGet", "/auth/role/get"),
+    unary<answer_role_list>(Need::admin, "/etcdserverpb.Auth/RoleList", "/auth/role/list"),
+    unary<answer_role_delete>(Need::admin, "/etcdserverpb.Auth/RoleDelete", "/auth/role/delete"),
+    unary<answer_role_grant>(
         Need::admin, "/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant"),
-    question<answer_role_revoke>(
+    unary<answer_role_revoke>(
         Need::admin, "/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke"),
-    question<answer_health>(Need::nothing, "/grpc.health.v1.Health/Check"),
+    unary<answer_health>(Need::nothing, "/grpc.health.v1.Health/Check"),
 };
 
 }  // namespace

@@ -21,73 +21,62 @@ std::string padding_behind(std::size_t bytes) {
   return std::string((page - bytes % page) % page + checksum, '\0');
 }
 
-class SavedSnapshot : public EtcdCall, public std::enable_shared_from_this<SavedSnapshot> {
- public:
-  explicit SavedSnapshot(std::shared_ptr<EtcdStore> store)
-      : pieces_(std::make_shared<BackupPieces>(
-            [store = std::move(store)](Request request, Duration patience, EtcdStore::Done done) {
-              store->ask(std::move(request), patience, std::move(done));
-            },
-            0)) {}
-
-  void hear(const ProtoMessage& /*message*/) override {
-    pieces_->begin([weak = weak_from_this()](std::variant<std::string, Answer> begun) {
-      const auto self = weak.lock();
-      if (self == nullptr) {
-        return;
+// Reads the next chunk of the backup only when the client has received the previous one.
+class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::SnapshotResponse> {
+  void on_request(const pb::SnapshotRequest& /*request*/) override {
+    if (backup_ != nullptr) {
+      return;  // The method has one request; any others are ignored.
+    }
+    // The backup can outlive this handler while a read is pending, so it shares the store.
+    const auto submit = [shared = store().shared_from_this()](
+                            Request request, Duration timeout, EtcdStore::Done done) {
+      shared->ask(std::move(request), timeout, std::move(done));
+    };
+    backup_ = std::make_shared<BackupPieces>(submit, 0);
+    backup_->begin(if_alive([this](std::variant<std::string, Answer> header) {
+      if (const auto* error = std::get_if<Answer>(&header)) {
+        return finish(status_of(error->outcome));
       }
-      if (const auto* refused = std::get_if<Answer>(&begun)) {
-        return self->out_.put(status_of(refused->outcome));
-      }
-      self->has_begun_ = true;
-      self->put(std::get<std::string>(std::move(begun)));
-    });
+      has_sent_header_ = true;
+      send_blob(std::get<std::string>(std::move(header)));
+    }));
   }
 
-  void next(EtcdTake take) override {
-    const auto self = shared_from_this();
-    out_.next(std::move(take));
-    if (has_begun_ && out_.is_wanted()) {
-      pieces_->next([weak = weak_from_this()](std::optional<HttpPiece> piece) {
-        if (const auto open = weak.lock()) {
-          open->go_on(std::move(piece));
-        }
-      });
+  void on_writable() override {
+    if (has_sent_header_) {
+      backup_->next(
+          if_alive([this](std::optional<HttpPiece> chunk) { on_chunk(std::move(chunk)); }));
     }
   }
 
- private:
-  void put(std::string bytes) {
-    bytes_ += bytes.size();
-    auto message = std::make_unique<pb::SnapshotResponse>();
-    message->set_blob(std::move(bytes));
-    out_.put(std::move(message));
-  }
-
-  void go_on(std::optional<HttpPiece> piece) {
-    if (!piece) {
-      return out_.put(GrpcStatus{GrpcCode::unavailable,
-                                 "graftd: the snapshot could not be read completely; try again"});
+  void on_chunk(std::optional<HttpPiece> chunk) {
+    if (!chunk) {
+      return finish(
+          {GrpcCode::unavailable, "graftd: the snapshot could not be read completely; try again"});
     }
-    if (piece->last) {
-      piece->bytes += padding_behind(bytes_ + piece->bytes.size());
+    if (chunk->last) {
+      chunk->bytes += padding_behind(sent_bytes_ + chunk->bytes.size());
     }
-    put(std::move(piece->bytes));
-    if (piece->last) {
-      out_.put(GrpcStatus{});
+    send_blob(std::move(chunk->bytes));
+    if (chunk->last) {
+      finish({});
     }
   }
 
-  std::shared_ptr<BackupPieces> pieces_;
-  bool has_begun_ = false;
-  std::size_t bytes_ = 0;
-  EtcdOutlet out_;
+  void send_blob(std::string bytes) {
+    sent_bytes_ += bytes.size();
+    pb::SnapshotResponse response;
+    response.set_blob(std::move(bytes));
+    send(response);
+  }
+
+  std::shared_ptr<BackupPieces> backup_;
+  bool has_sent_header_ = false;
+  std::size_t sent_bytes_ = 0;
 };
 
 }  // namespace
 
-std::shared_ptr<EtcdCall> save_snapshot(std::shared_ptr<EtcdStore> store) {
-  return std::make_shared<SavedSnapshot>(std::move(store));
-}
+std::shared_ptr<EtcdHandler> make_snapshot_handler() { return std::make_shared<SnapshotHandler>(); }
 
 }  // namespace graftd

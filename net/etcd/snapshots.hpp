@@ -6,8 +6,8 @@
 
 namespace graftd {
 
-// Answers with a backup of graftd (core/kv/backup.hpp), of a size that etcd's clients take for that
-// of a snapshot.
-std::shared_ptr<EtcdCall> save_snapshot(std::shared_ptr<EtcdStore> store);
+// Creates a handler for Snapshot, which streams a graftd backup (core/kv/backup.hpp), padded to a
+// size that etcd clients accept.
+std::shared_ptr<EtcdHandler> make_snapshot_handler();
 
 }  // namespace graftd

@@ -33,27 +33,20 @@ struct Cursor {
   bool has_events_at_next = false;  // which could not be queued yet
 };
 
-class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchStream> {
- public:
-  explicit WatchStream(std::shared_ptr<EtcdStore> store) : store_(std::move(store)) {}
-
+class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchResponse> {
   // Requests are handled one at a time, so that their responses come in the same order, as in etcd.
-  void hear(const ProtoMessage& message) override {
+  void on_request(const pb::WatchRequest& request) override {
     if (requests_.size() >= requests_max) {
       return end({GrpcCode::resource_exhausted,
                   "graftd: more than 10000 requests are waiting on this watch stream; read its "
                   "responses"});
     }
-    requests_.push_back(static_cast<const pb::WatchRequest&>(message));
+    requests_.push_back(request);
     start_requests();
   }
 
-  void next(EtcdTake take) override {
-    take_ = std::move(take);
-    deliver();
-  }
+  void on_writable() override { deliver(); }
 
- private:
   struct Queued {
     std::unique_ptr<pb::WatchResponse> response;
     std::int64_t watch = no_watch;  // whose events or progress it carries
@@ -78,7 +71,7 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
       if (request.has_create_request()) {
         create(request.create_request());
       } else if (request.has_progress_request()) {
-        with_status([](WatchStream& self, const Answer& status) { self.start_progress(status); });
+        with_status([this](const Answer& status) { start_progress(status); });
       } else if (request.has_cancel_request() &&
                  cursors_.erase(request.cancel_request().watch_id()) > 0) {
         confirm_cancel(request.cancel_request().watch_id(), "");
@@ -95,19 +88,17 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
 
   template <class Use>
   void with_status(Use use) {
-    store_->ask(StatusRequest{}, [weak = weak_from_this(), use](const Answer& answer) {
-      if (const auto self = weak.lock()) {
-        use(*self, answer);
-        self->deliver();
-      }
-    });
+    store().ask(StatusRequest{}, if_alive([this, use](const Answer& answer) {
+                  use(answer);
+                  deliver();
+                }));
   }
 
   // With no_watch, rejects a create request.
   void confirm_cancel(std::int64_t id, std::string reason) {
-    with_status([id, reason = std::move(reason)](WatchStream& self, const Answer& status) {
-      self.queue_cancel(id, status, reason);
-      self.finish_request();
+    with_status([this, id, reason = std::move(reason)](const Answer& status) {
+      queue_cancel(id, status, reason);
+      finish_request();
     });
   }
 
@@ -172,7 +163,7 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
       return;
     }
     const Answer status = std::exchange(barrier_, std::nullopt)->status;
-    if (store_->options().has_leader()) {
+    if (store().options().has_leader()) {
       queued_.push_back({response_for(no_watch, status)});
     }
     for (auto& [id, cursor] : cursors_) {
@@ -208,13 +199,11 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
                          .with_before = cursor.options.prev_kv(),
                          .at_once = at_once,
                          .continues = cursor.is_created};
-    store_->ask(std::move(request),
+    store().ask(std::move(request),
                 poll_timeout,
-                [weak = weak_from_this(), id, number = cursor.poll](const Answer& answer) {
-                  if (const auto self = weak.lock()) {
-                    self->take_poll(id, number, answer);
-                  }
-                });
+                if_alive([this, id, number = cursor.poll](const Answer& answer) {
+                  take_poll(id, number, answer);
+                }));
   }
 
   void take_poll(std::int64_t id, std::uint64_t number, const Answer& answer) {
@@ -271,7 +260,7 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
     }
     const bool reports_progress = cursor.options.progress_notify() && batch.events.empty() &&
                                   !cursor.polls_at_once && reached == answer.revisions.revision &&
-                                  reached <= limit && store_->options().has_leader();
+                                  reached <= limit && store().options().has_leader();
     if (response->events_size() > 0 || reports_progress) {
       cursor.has_queued_response = true;
       queued_.push_back({std::move(response), id});
@@ -318,7 +307,7 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
                                                   const Answer& answer,
                                                   std::optional<Revision> revision = {}) const {
     auto response = std::make_unique<pb::WatchResponse>();
-    store_->write_header(*response->mutable_header(), answer, revision);
+    store().write_header(*response->mutable_header(), answer, revision);
     response->set_watch_id(id);
     return response;
   }
@@ -330,11 +319,11 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
 
   // Hands the oldest queued response to the connection, if it is waiting for one.
   void deliver() {
-    if (!take_ || (queued_.empty() && !ended_)) {
+    if (!is_writable() || (queued_.empty() && !ended_)) {
       return;
     }
     if (queued_.empty()) {
-      return std::exchange(take_, nullptr)(*ended_);
+      return finish(*ended_);
     }
     Queued first = std::move(queued_.front());
     queued_.pop_front();
@@ -342,10 +331,9 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
       found->second.has_queued_response = false;
       poll(first.watch, found->second);
     }
-    std::exchange(take_, nullptr)(std::move(first.response));
+    send(*first.response);
   }
 
-  std::shared_ptr<EtcdStore> store_;
   std::map<std::int64_t, Cursor> cursors_;
   std::int64_t next_id_ = 0;
   std::uint64_t polls_ = 0;
@@ -353,14 +341,11 @@ class WatchStream : public EtcdCall, public std::enable_shared_from_this<WatchSt
   std::deque<pb::WatchRequest> requests_;
   bool is_busy_ = false;  // with the request before those
   std::deque<Queued> queued_;
-  EtcdTake take_;
-  std::optional<GrpcStatus> ended_;
+  std::optional<GrpcStatus> ended_;  // Sent after the queued responses.
 };
 
 }  // namespace
 
-std::shared_ptr<EtcdCall> watch_keys(std::shared_ptr<EtcdStore> store) {
-  return std::make_shared<WatchStream>(std::move(store));
-}
+std::shared_ptr<EtcdHandler> make_watch_handler() { return std::make_shared<WatchHandler>(); }
 
 }  // namespace graftd

@@ -6,8 +6,8 @@
 
 namespace graftd {
 
-// As many watches as the client wants, in one call. Each is a cursor in the store's history, as for
-// everybody else: it goes on when the client has taken what it was told, and nothing piles up.
-std::shared_ptr<EtcdCall> watch_keys(std::shared_ptr<EtcdStore> store);
+// Creates a handler for Watch, which multiplexes many watches on one stream. Each watch is a cursor
+// into the store's history that advances only as fast as the client reads.
+std::shared_ptr<EtcdHandler> make_watch_handler();
 
 }  // namespace graftd

@@ -34,25 +34,29 @@ struct GrpcStatus {
   bool operator==(const GrpcStatus&) const = default;
 };
 
-// What comes next of an answer: a message, or its end.
-using GrpcNext = std::variant<std::string, GrpcStatus>;
-using GrpcTake = std::function<void(GrpcNext)>;
+// The next output of a call: a serialized response message, or the status that ends the call.
+using GrpcOutput = std::variant<std::string, GrpcStatus>;
+using GrpcOutputCallback = std::function<void(GrpcOutput)>;
 
-// One call of a client. Messages are protobuf's bytes: what they mean is up to who answers. When
-// the client has gone, the call is destroyed, and nothing is taken any more.
+// The interface between a connection and the handler of one RPC. The connection treats messages as
+// opaque bytes.
+//
+// The connection owns the handler and releases it when the stream closes, which is also how the
+// handler learns of cancellation. The connection uses the handler only on its own thread.
 class GrpcCall {
  public:
   virtual ~GrpcCall() = default;
 
-  // A message of the client.
-  virtual void hear(std::string_view message) = 0;
+  // Receives a request message. `bytes` is valid only during this call.
+  virtual void on_message(std::string_view bytes) = 0;
 
-  // There will be no other.
-  virtual void hear_end() {}
+  // Called when the client of a streaming call has sent its last message.
+  virtual void on_half_close() {}
 
-  // The client has taken all there was: the next is to be given to `take`, once, now or when it is
-  // there. So a client that reads nothing has one message waiting for it, and no more.
-  virtual void next(GrpcTake take) = 0;
+  // Requests the next output. The handler calls `callback` at most once, immediately or later. The
+  // connection pulls again only after it has sent the previous message, so at most one message per
+  // call waits in the connection for a slow client.
+  virtual void pull(GrpcOutputCallback callback) = 0;
 };
 
 struct GrpcHead {
@@ -66,7 +70,7 @@ struct GrpcHead {
 };
 
 struct GrpcAnswerer {
-  std::unique_ptr<GrpcCall> call;
+  std::shared_ptr<GrpcCall> call;
   // May hear, or be answered by, more than one message, or take any time: others do not wait for
   // it.
   bool streams = false;

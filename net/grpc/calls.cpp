@@ -80,7 +80,7 @@ void GrpcConnection::hear(GrpcStream& stream) {
       return;
     }
     if (stream.answerer.streams) {
-      stream.answerer.call->hear(*message);
+      stream.answerer.call->on_message(*message);
     } else if (!stream.waiting && !stream.in_work) {
       stream.waiting = std::move(*message);
       waiting_.push_back(stream.id);
@@ -100,7 +100,7 @@ void GrpcConnection::begin_waiting() {
     if (!stream.ended) {
       ++in_work_;
       stream.in_work = true;
-      stream.answerer.call->hear(*std::exchange(stream.waiting, std::nullopt));
+      stream.answerer.call->on_message(*std::exchange(stream.waiting, std::nullopt));
       ask_for_next(stream);
     }
   }
@@ -112,7 +112,7 @@ void GrpcConnection::on_end(std::int32_t id) {
     return;
   }
   if (stream->answerer.streams) {
-    stream->answerer.call->hear_end();
+    stream->answerer.call->on_half_close();
   } else if (!stream->waiting && !stream->in_work) {
     end_call(*stream, {GrpcCode::invalid_argument, "the request has no message"});
   }
@@ -150,14 +150,14 @@ void GrpcConnection::ask_for_next(GrpcStream& stream) {
     return;
   }
   stream.awaits_next = true;
-  stream.answerer.call->next([this, id = stream.id](GrpcNext&& next) {
+  stream.answerer.call->pull([this, id = stream.id](GrpcOutput&& next) {
     if (GrpcStream* const open = ended_ ? nullptr : find(id)) {
       on_next(*open, std::move(next));
     }
   });
 }
 
-void GrpcConnection::on_next(GrpcStream& stream, GrpcNext&& next) {
+void GrpcConnection::on_next(GrpcStream& stream, GrpcOutput&& next) {
   stream.awaits_next = false;
   if (auto* status = std::get_if<GrpcStatus>(&next)) {
     return end_call(stream, std::move(*status));

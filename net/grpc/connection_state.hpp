@@ -67,7 +67,7 @@ class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<Gr
   bool has_room() const;
   void begin_waiting();
   void ask_for_next(GrpcStream& stream);
-  void on_next(GrpcStream& stream, GrpcNext&& next);
+  void on_next(GrpcStream& stream, GrpcOutput&& next);
   void end_call(GrpcStream& stream, GrpcStatus status);
   void end_streams(const std::string& why);
   void answer(GrpcStream& stream);

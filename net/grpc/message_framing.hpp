@@ -45,7 +45,7 @@ struct GrpcStream {
   std::string out;  // the message that the client is taking
   std::size_t out_taken = 0;
   bool in_work = false;
-  bool awaits_next = false;  // GrpcCall::next is under way
+  bool awaits_next = false;  // GrpcCall::pull is under way
   bool has_head = false;     // the answer's header is out
   bool is_paused = false;    // HTTP/2 asks for no more until it is told that there is some
   std::optional<GrpcStatus> ended;

@@ -229,6 +229,41 @@ TEST_CASE("a snapshot is a backup of a size that etcd's clients take") {
   CHECK(keys == 1);
 }
 
+TEST_CASE("a method with one request and a stream of responses ignores further requests") {
+  EtcdNode node;
+  const auto count_responses = [&](const std::string& body) {
+    const HttpResponse snapshot = node.ask("/maintenance/snapshot", body);
+    int responses = 1;
+    while (!node.more(snapshot).empty()) {
+      ++responses;
+    }
+    return responses;
+  };
+  CHECK(count_responses("{}{}") == count_responses("{}"));
+
+  node.ask("/election/campaign", R"({"name":"ZQ==","value":"bWU="})");
+  const HttpResponse observe = node.ask("/election/observe", R"({"name":"ZQ=="}{"name":"Zg=="})");
+  CHECK(node.more(observe).find("bWU=") != std::string::npos);
+}
+
+TEST_CASE("a body is split into JSON objects, and the first invalid one is reported") {
+  EtcdNode node;
+  const std::string valid = R"( {"key":"YQ==","unknown":"}\"{"} )";
+  const std::string deep = R"({"a":)" + std::string(32, '[') + std::string(32, ']') + "}";
+  const std::vector<std::array<std::string, 3>> rows = {
+      {"/kv/range", " \n", "400 etcdserver: key is not provided"},
+      {"/kv/range", R"({"key":)", "400 invalid JSON: incomplete JSON"},
+      {"/kv/range", deep, "400 invalid JSON: too deep"},
+      {"/kv/range", valid + "x", "400 the body is not a JSON object"},
+      {"/kv/range", R"({"key":"YQ"}{)", "400 invalid request: a bytes field is not valid base64"},
+      {"/lease/keepalive", R"({"ID":"7"} {"ID"})", "400 invalid JSON: syntax error"}};
+  for (const std::array<std::string, 3>& row : rows) {
+    CAPTURE(row[1]);
+    CHECK(error_of(node.ask(row[0], row[1])) == row[2]);
+  }
+  CHECK(node.ask("/kv/range", valid + "{broken").status == 200);
+}
+
 TEST_CASE("no two methods have one name or one path") {
   std::set<std::string_view> names;
   for (const EtcdMethod& method : etcd_methods()) {

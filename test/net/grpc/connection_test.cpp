@@ -24,13 +24,13 @@ class Echo : public GrpcCall {
 
   ~Echo() override { --living_; }
 
-  void hear(std::string_view message) override {
+  void on_message(std::string_view message) override {
     heard_ += method_ == "/large" ? std::string(1'000'000, 'x') : std::string(message);
     has_heard_ = true;
     give();
   }
 
-  void next(GrpcTake take) override {
+  void pull(GrpcOutputCallback take) override {
     take_ = std::move(take);
     give();
   }
@@ -53,7 +53,7 @@ class Echo : public GrpcCall {
   std::string heard_;
   bool has_heard_ = false;
   bool has_answered_ = false;
-  GrpcTake take_;
+  GrpcOutputCallback take_;
 };
 
 class GrpcServer {
@@ -68,7 +68,7 @@ class GrpcServer {
                             if (head.method == "/none") {
                               return GrpcStatus{GrpcCode::unimplemented, "unknown method none"};
                             }
-                            return GrpcAnswerer{std::make_unique<Echo>(head.method, living),
+                            return GrpcAnswerer{std::make_shared<Echo>(head.method, living),
                                                 head.method == "/echoes"};
                           });
       });
