@@ -3,37 +3,37 @@
 // In this order of imports the packed page is smallest: what is alike is near each other.
 
 import { Store } from "./core/store.js";
-import { openRecord } from "./core/files.js";
+import { openEventLog } from "./core/files.js";
 import { KeyValueView } from "./views/keyvalues.js";
 import { ChaosView } from "./views/chaos.js";
 import { copyText } from "./views/copy.js";
-import { causeOf, effectsOf, neighbour } from "./core/causes.js";
+import { causeOf, effectsOf, adjacentEvent } from "./core/causes.js";
 import { CompareView } from "./views/compare.js";
-import { resized } from "./core/paint.js";
-import { ChecksView, VerdictView } from "./views/health_details.js";
-import { paceOf, roundsOf } from "./core/frame_scheduler.js";
+import { resizeHook } from "./core/paint.js";
+import { ChecksView, StatusLineView } from "./views/health_details.js";
+import { createScheduler, createRoundRobin } from "./core/frame_scheduler.js";
 import { bindingOf, keyButton } from "./core/shortcuts.js";
 import { HelpView } from "./views/help.js";
 import { EventsView } from "./views/events.js";
 import { FaultsView } from "./views/faults.js";
-import { ForksView, GridView } from "./views/logs.js";
+import { ForksView, LogGridView } from "./views/logs.js";
 import { ClusterView } from "./views/cluster.js";
 import { ExportView } from "./views/export.js";
-import { ScrubView } from "./views/scrub.js";
+import { ScrubberView } from "./views/scrub.js";
 import { toggleWord } from "./core/filter.js";
-import { grouped } from "./core/time.js";
+import { formatCount } from "./core/time.js";
 import { MetricsView } from "./views/metrics.js";
-import { Player, seekerOf } from "./core/cursor.js";
+import { Player, createSeeker } from "./core/cursor.js";
 import { InspectorView } from "./views/inspector.js";
-import { levelOf, TABS } from "./views/advanced_frame.js";
-import { lookOf } from "./views/view_state.js";
-import { momentOf } from "./views/cursor_summary.js";
+import { createFrame, TABS } from "./views/advanced_frame.js";
+import { createUrlSync } from "./views/view_state.js";
+import { summarizeCursor } from "./views/cursor_summary.js";
 import { readHash } from "./core/url.js";
 import { SpaceTimeView } from "./views/spacetime.js";
-import { isExpert, titleOf, VIEWS } from "./core/view_registry.js";
-import { join, story, styled } from "./core/shell.js";
-import { byId, onData, setAttribute, setText } from "./core/dom.js";
-import { BROKEN, ELECTION, FAULT, NOTABLE, PRESENT } from "./core/schema.js";
+import { isAdvanced, titleOf, VIEWS } from "./core/view_registry.js";
+import { attachStore, timeline, loadStylesheet } from "./core/shell.js";
+import { byId, delegateClick, setAttribute, setText } from "./core/dom.js";
+import { VIOLATION, ELECTION, FAULT, NOTABLE, PRESENT } from "./core/schema.js";
 
 /** Ages and rates are drawn again this often, also when nothing comes; all else when it changed. */
 const TICK_MS = 500;
@@ -44,32 +44,33 @@ const TICK_MS = 500;
  * @param {new () => T} view
  * @returns {T}
  */
-function place(tag, view) {
+function defineView(tag, view) {
   customElements.define(tag, view);
   return /** @type {T} */ (document.querySelector(tag));
 }
 
-await styled("advanced.css");
-byId("main").append(levelOf());
+await loadStylesheet("advanced.css");
+byId("main").append(createFrame());
 const store = new Store();
-const verdict = place("vizor-verdict", VerdictView);
-const cluster = place("vizor-cluster", ClusterView);
-const checks = place("vizor-checks", ChecksView);
-const faults = place("vizor-faults", FaultsView);
-const chaos = place("vizor-chaos", ChaosView);
-const inspector = place("vizor-inspector", InspectorView);
-const grid = place("vizor-grid", GridView);
-const spacetime = place("vizor-spacetime", SpaceTimeView);
-const forks = place("vizor-forks", ForksView);
-const keyvalues = place("vizor-keyvalues", KeyValueView);
-const metrics = place("vizor-metrics", MetricsView);
-const compare = place("vizor-compare", CompareView);
-const events = place("vizor-events", EventsView);
-const scrub = place("vizor-scrub", ScrubView);
-const help = place("vizor-help", HelpView);
-const exporter = place("vizor-export", ExportView);
-const player = new Player(store, () => scrub.factor, (n) => events.show(n));
-const { hashOf, remember, hold, restore } = lookOf(store, events, spacetime, grid, keyvalues);
+const statusLine = defineView("vizor-verdict", StatusLineView);
+const cluster = defineView("vizor-cluster", ClusterView);
+const checks = defineView("vizor-checks", ChecksView);
+const faults = defineView("vizor-faults", FaultsView);
+const chaos = defineView("vizor-chaos", ChaosView);
+const inspector = defineView("vizor-inspector", InspectorView);
+const grid = defineView("vizor-grid", LogGridView);
+const spacetime = defineView("vizor-spacetime", SpaceTimeView);
+const forks = defineView("vizor-forks", ForksView);
+const keyvalues = defineView("vizor-keyvalues", KeyValueView);
+const metrics = defineView("vizor-metrics", MetricsView);
+const compare = defineView("vizor-compare", CompareView);
+const events = defineView("vizor-events", EventsView);
+const scrub = defineView("vizor-scrub", ScrubberView);
+const help = defineView("vizor-help", HelpView);
+const exporter = defineView("vizor-export", ExportView);
+const player = new Player(store, () => scrub.speedFactor, (n) => events.show(n));
+const { buildHash, scheduleUrlUpdate, cancelUrlUpdate, restore } =
+  createUrlSync(store, events, spacetime, grid, keyvalues);
 const filterBox = /** @type {HTMLInputElement} */ (byId("filter"));
 const findBox = /** @type {HTMLInputElement} */ (byId("find"));
 findBox.after(keyButton("N", "‹"), keyButton("n", "›"));
@@ -87,55 +88,55 @@ const narrow = matchMedia("(max-width: 899px)");
  * @type {{draw: (store: Store, now: number) => void}[][]}
  */
 const parts = [
-  [verdict, events], [spacetime], [cluster, checks, chaos, faults],
+  [statusLine, events], [spacetime], [cluster, checks, chaos, faults],
   [inspector, grid, forks, keyvalues, metrics, compare, scrub],
 ];
 const drawPart = (/** @type {typeof parts[0]} */ part) =>
   part.forEach((view) => view.draw(store, Date.now()));
-const drawNext = roundsOf(parts, drawPart);
+const drawNext = createRoundRobin(parts, drawPart);
 let changes = 0;
-let hurried = false;
+let urgent = false;
 let drawn = false;
 
 function draw() {
-  if (isAway()) return;
+  if (isHidden()) return;
   drawn = true;
   drawControls();
-  tellMoment();
-  if (hurried) parts.forEach(drawPart);
+  publishCursor();
+  if (urgent) parts.forEach(drawPart);
   else {
     const wait = drawNext(Date.now(), changes);
-    if (wait >= 0) setTimeout(() => pace.want(), wait);
+    if (wait >= 0) setTimeout(() => scheduler.request(), wait);
   }
-  hurried = false;
+  urgent = false;
 }
 
 /** Whether nobody sees the views. */
-function isAway() {
-  return document.hidden || !isExpert(location.hash);
+function isHidden() {
+  return document.hidden || !isAdvanced(location.hash);
 }
 
-let momentKey = "";
+let summaryKey = "";
 let notice = "";
 
 /** Headline and nodes show the moment at the cursor, too. */
-function tellMoment() {
+function publishCursor() {
   const { selected, paused, shownState } = store;
   const past = selected >= 0 || paused !== null;
   const key = past ? `${selected} ${paused?.n} ${store.waiting}` : shownState?.verdict.text ?? "";
-  if (key !== momentKey) {
-    momentKey = key;
-    story.look(momentOf(store));
+  if (key !== summaryKey) {
+    summaryKey = key;
+    timeline.setCursorSummary(summarizeCursor(store));
   }
   if (store.notice === notice) return;
-  story.notice = notice = store.notice;
-  story.onChange();
+  timeline.notice = notice = store.notice;
+  timeline.onChange();
 }
 
 /** Nothing came: only ages and rates are other than before. */
 function drawAges() {
-  if (!drawn && !isAway()) {
-    [verdict, cluster, metrics].forEach((view) => view.draw(store, Date.now()));
+  if (!drawn && !isHidden()) {
+    [statusLine, cluster, metrics].forEach((view) => view.draw(store, Date.now()));
   }
   drawn = false;
 }
@@ -144,8 +145,8 @@ function drawControls() {
   const paused = store.paused !== null;
   setText(byId("pause"), paused ? "Resume" : "Pause");
   setAttribute(byId("pause"), "aria-pressed", paused);
-  const news = store.newRows;
-  const followText = news > 0 ? `${grouped(news)} new · follow live` : "follow live";
+  const unseen = store.newRows;
+  const followText = unseen > 0 ? `${formatCount(unseen)} new · follow live` : "follow live";
   setText(byId("follow"), paused ? followText : "following");
   setAttribute(byId("follow"), "aria-pressed", !paused);
   setAttribute(byId("by-node"), "aria-pressed", store.mode === "nodes");
@@ -165,14 +166,14 @@ function drawControls() {
   document.body.classList.toggle("at-event", store.selected >= 0);
 }
 
-const pace = paceOf(draw, () => hurried);
+const scheduler = createScheduler(draw, () => urgent);
 store.onChange = (/** @type {boolean|undefined} */ streamed) => {
   changes += 1;
   // What the user does is drawn in the next frame, as a whole.
-  hurried ||= !streamed;
-  pace.want();
+  urgent ||= !streamed;
+  scheduler.request();
 };
-resized.tell = store.onChange;
+resizeHook.notify = store.onChange;
 
 // ---- what the user can do ----
 
@@ -180,23 +181,23 @@ resized.tell = store.onChange;
 function setFilter(text) {
   if (filterBox.value !== text) filterBox.value = text;
   store.setFilter(text);
-  remember();
+  scheduleUrlUpdate();
 }
 
 /** @param {"nodes"|"flat"} mode */
 function setMode(mode) {
   store.setMode(mode);
-  remember();
+  scheduleUrlUpdate();
 }
 
 /** @param {string} view */
 function setView(view) {
   store.setView(view);
-  remember();
+  scheduleUrlUpdate();
 }
 
 /** @param {string} name */
-function chooseNode(name) {
+function toggleNodeFilter(name) {
   const quoted = /[\s,]/.test(name) ? `"${name}"` : name;
   setFilter(toggleWord(store.filterText, `node:${quoted}`));
 }
@@ -205,38 +206,38 @@ function chooseNode(name) {
  * Moves the cursor of all views to an event.
  * @param {number} n
  */
-function choose(n) {
+function selectEvent(n) {
   if (n < 0) return;
   store.playing = false;
   store.select(n, store.open, Date.now());
   events.show(n);
-  remember();
+  scheduleUrlUpdate();
 }
 
-const { jump, find: findText, openMoment } = seekerOf(store, choose);
+const { jump, find: findText, openLinkedEvent } = createSeeker(store, selectEvent);
 
-/** @param {1|-1} way */
-function find(way) {
+/** @param {1|-1} direction */
+function find(direction) {
   if (findBox.value === "") findBox.focus();
-  else void findText(findBox.value, way);
+  else void findText(findBox.value, direction);
 }
 
 /**
- * @param {1|-1} step
+ * @param {1|-1} direction
  * @param {number} flags
  */
-function step(step, flags) {
-  choose(store.journal.nearest(store.cursor, step, flags));
+function step(direction, flags) {
+  selectEvent(store.journal.nearest(store.cursor, direction, flags));
 }
 
 function escape() {
   if (menu.open) return void (menu.open = false);
-  const box = [filterBox, findBox].find((one) => one === document.activeElement);
+  const box = [filterBox, findBox].find((input) => input === document.activeElement);
   if (box) box.blur();
   else if (store.open) store.select(store.selected, false, Date.now());
   else if (store.onlyCauses) store.onlyCauses = false;
   else if (store.selected >= 0) store.select(-1, false, Date.now());
-  remember();
+  scheduleUrlUpdate();
   store.changed();
 }
 
@@ -250,7 +251,7 @@ const ACTIONS = {
   Space: () => (store.paused ? ACTIONS["l"]?.("") : store.pause(Date.now())),
   l: () => {
     store.follow();
-    remember();
+    scheduleUrlUpdate();
   },
   ArrowLeft: () => step(-1, PRESENT),
   ArrowRight: () => step(1, PRESENT),
@@ -260,16 +261,16 @@ const ACTIONS = {
   "]": () => step(1, ELECTION),
   "{": () => step(-1, FAULT),
   "}": () => step(1, FAULT),
-  "!": () => step(1, BROKEN),
-  c: () => choose(causeOf(store.journal, store.cursor)),
+  "!": () => step(1, VIOLATION),
+  c: () => selectEvent(causeOf(store.journal, store.cursor)),
   C: () => {
     store.onlyCauses = !store.onlyCauses;
-    if (store.selected < 0) choose(store.cursor);
+    if (store.selected < 0) selectEvent(store.cursor);
     store.changed();
   },
-  e: () => choose(effectsOf(store.journal, store.cursor)[0] ?? -1),
-  ",": () => choose(neighbour(store.journal, store.cursor, -1)),
-  ".": () => choose(neighbour(store.journal, store.cursor, 1)),
+  e: () => selectEvent(effectsOf(store.journal, store.cursor)[0] ?? -1),
+  ",": () => selectEvent(adjacentEvent(store.journal, store.cursor, -1)),
+  ".": () => selectEvent(adjacentEvent(store.journal, store.cursor, 1)),
   p: () => player.toggle(),
   j: () => events.move(1),
   k: () => events.move(-1),
@@ -279,7 +280,7 @@ const ACTIONS = {
   End: () => events.last(),
   Enter: () => events.openSelected(),
   Y: () => events.copySelected(null),
-  y: () => void copyText(location.href.replace(/#.*/, "") + hashOf(true), byId("link")),
+  y: () => void copyText(location.href.replace(/#.*/, "") + buildHash(true), byId("link")),
   "/": () => document.activeElement === filterBox || filterBox.select(),
   F: () => document.activeElement === findBox || findBox.select(),
   n: () => find(1),
@@ -293,7 +294,7 @@ const ACTIONS = {
   d: () => spacetime.pan(0.2),
   f: () => spacetime.fit(),
   g: () => spacetime.toggleAxis(),
-  x: () => exporter.toggle(store, hashOf(false)),
+  x: () => exporter.toggle(store, buildHash(false)),
   P: () => {
     document.body.classList.toggle("presenter");
     store.changed();
@@ -306,19 +307,19 @@ const ACTIONS = {
  * @param {string} key
  * @returns whether it does something
  */
-export function act(key) {
+export function handleKey(key) {
   const action = ACTIONS[bindingOf(key)?.keys[0] ?? ""];
   action?.(key);
   return Boolean(action);
 }
 
-onData(document, "data-id", (id) => void openMoment(id, -1));
-onData(document, "data-n", (n, element) => {
-  if (!element.matches(".row")) choose(Number(n));
+delegateClick(document, "data-id", (id) => void openLinkedEvent(id, -1));
+delegateClick(document, "data-n", (n, element) => {
+  if (!element.matches(".row")) selectEvent(Number(n));
 });
-onData(byId("tabs"), "data-view", setView);
-onData(inspector, "data-key", (key) => {
-  keyvalues.chosen = key;
+delegateClick(byId("tabs"), "data-view", setView);
+delegateClick(inspector, "data-key", (key) => {
+  keyvalues.selectedKey = key;
   setView("kv");
 });
 document.addEventListener("click", ({ target }) => {
@@ -327,31 +328,31 @@ document.addEventListener("click", ({ target }) => {
 byId("by-node").addEventListener("click", () => setMode("nodes"));
 byId("flat").addEventListener("click", () => setMode("flat"));
 
-findBox.addEventListener("keydown", (press) => {
-  if (press.key === "Enter") find(press.shiftKey ? -1 : 1);
+findBox.addEventListener("keydown", (event) => {
+  if (event.key === "Enter") find(event.shiftKey ? -1 : 1);
 });
 filterBox.addEventListener("input", () => setFilter(filterBox.value));
-filterBox.addEventListener("keydown", (press) => {
-  if (press.key === "Enter") filterBox.blur();
+filterBox.addEventListener("keydown", (event) => {
+  if (event.key === "Enter") filterBox.blur();
 });
-cluster.onChoose = chooseNode;
-spacetime.onSelect = choose;
+cluster.onSelect = toggleNodeFilter;
+spacetime.onSelect = selectEvent;
 scrub.onSelect = (/** @type {number} */ n) => void jump(n);
 for (const view of [grid, spacetime, keyvalues]) view.onMove = () => store.changed();
-events.onSelected = remember;
-verdict.onChecks = () => setView("checks");
+events.onSelected = scheduleUrlUpdate;
+statusLine.onChecks = () => setView("checks");
 
 // ---- files and links ----
 
-/** @type {typeof story.file} */
+/** @type {typeof timeline.file} */
 let shownFile = null;
 
 /** Shows the events of files that were opened instead of those of a live vizor. */
 export function showFile() {
-  const { file } = story;
+  const { file } = timeline;
   if (!file || file === shownFile) return;
   shownFile = file;
-  store.notice = openRecord(store, file.text, file.name, Date.now());
+  store.notice = openEventLog(store, file.text, file.name, Date.now());
   if (store.state) store.state.checks = file.checks;
   store.changed();
 }
@@ -359,21 +360,21 @@ export function showFile() {
 function readLink() {
   const link = readHash(location.hash);
   Object.assign(store, { mode: link.mode, view: link.view });
-  keyvalues.chosen = link.key;
+  keyvalues.selectedKey = link.key;
   if (link.at !== "") {
-    void openMoment(link.at, link.near).then(() => {
-      restore(link.look);
-      remember();
+    void openLinkedEvent(link.at, link.ordinal).then(() => {
+      restore(link.viewState);
+      scheduleUrlUpdate();
     });
   }
   setFilter(link.filter);
   // The moment is not chosen yet: the address keeps it until it is.
-  hold();
+  cancelUrlUpdate();
 }
 
 /** The views are in front: they show what the address says. */
 export function enter() {
-  momentKey = "";
+  summaryKey = "";
   readLink();
   store.changed();
 }
@@ -381,10 +382,10 @@ export function enter() {
 document.addEventListener("visibilitychange", () => store.changed());
 setInterval(drawAges, TICK_MS);
 events.start(store);
-const inside = document.getElementById("record");
-if (inside) {
-  const said = openRecord(store, inside.textContent ?? "", "this file", Date.now(),
-    JSON.parse(decodeURIComponent(inside.dataset["state"] ?? "null")));
-  if (store.journal.end === 0) store.notice = said;
-} else if (story.file) showFile();
-else join(store);
+const embeddedLog = document.getElementById("record");
+if (embeddedLog) {
+  const message = openEventLog(store, embeddedLog.textContent ?? "", "this file", Date.now(),
+    JSON.parse(decodeURIComponent(embeddedLog.dataset["state"] ?? "null")));
+  if (store.journal.end === 0) store.notice = message;
+} else if (timeline.file) showFile();
+else attachStore(store);

@@ -1,35 +1,36 @@
 // Puts the first screen together: is it well, who leads, what happened last. The expert's views are
 // loaded when one is opened.
 
-import { byId, el, onData, setAttribute, setText, toggleDialog } from "./core/dom.js";
-import { isExpert, VIEWS } from "./core/view_registry.js";
+import { byId, el, delegateClick, setAttribute, setText, toggleDialog } from "./core/dom.js";
+import { isAdvanced, VIEWS } from "./core/view_registry.js";
 import { openLogs } from "./core/log_upload.js";
-import { connection, keys, story, styled } from "./core/shell.js";
+import { connection, keys, timeline, loadStylesheet } from "./core/shell.js";
 import { INCIDENTS_MAX } from "./core/timeline.js";
-import { nextTheme, startTheme } from "./core/theme.js";
-import { CloserView } from "./views/detail_links.js";
+import { cycleTheme, initTheme } from "./core/theme.js";
+import { DetailLinksView } from "./views/detail_links.js";
 import { copyText } from "./views/copy.js";
-import { FirstView } from "./views/empty_state.js";
-import { guide, lessons } from "./views/guide.js";
-import { JourneyView } from "./views/incident.js";
-import { NowView } from "./views/health.js";
-import { ReignView } from "./views/leader_timeline.js";
-import { Top } from "./views/status_bar.js";
-import { plain } from "./views/rich_text.js";
+import { EmptyStateView } from "./views/empty_state.js";
+import { legendDialog, lessonsDialog } from "./views/guide.js";
+import { IncidentsView } from "./views/incident.js";
+import { HealthView } from "./views/health.js";
+import { LeaderTimelineView } from "./views/leader_timeline.js";
+import { StatusBar } from "./views/status_bar.js";
+import { plainText } from "./views/rich_text.js";
 
 /** Ages are drawn again this often, also when nothing comes. */
 const TICK_MS = 1000;
 const ANNOUNCE_EVERY_MS = 1000;
-const ROW_PLAYED_MS = 1800;
-const ADDRESS_AFTER_MS = 200;
-const KNOWN_KEY = "graftd-story";
-const KNOWN_MAX = 200_000;
-const NOTHING = { at: 0, level: "", title: [["Nothing has happened here yet."]], likely: false,
+const PLAY_STEP_MS = 1800;
+const URL_DEBOUNCE_MS = 200;
+const CACHE_KEY = "graftd-story";
+const CACHE_CHARS_MAX = 200_000;
+const EMPTY_SUMMARY = { at: 0, level: "", title: [["Nothing has happened here yet."]],
+  likely: false,
   facts: ["vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
     "why. Three ways to start:"], members: [], states: [], votes: [], member: "" };
 
 /** What stands in the headline's place, where there is none. @type {Record<string, string>} */
-const WAITING = { refused: "Incompatible vizor version",
+const PLACEHOLDERS = { refused: "Incompatible vizor version",
   file: "No cluster found in these logs" };
 
 /**
@@ -39,96 +40,98 @@ const WAITING = { refused: "Incompatible vizor version",
  * @param {string} [label] of those that are a region of the page
  * @returns {T}
  */
-function make(tag, view, label) {
+function defineView(tag, view, label) {
   customElements.define(tag, view);
-  const made = /** @type {T} */ (document.querySelector(tag) ?? document.createElement(tag));
-  setAttribute(made, "role", label ? "region" : null);
-  setAttribute(made, "aria-label", label ?? null);
-  return made;
+  const element = /** @type {T} */ (document.querySelector(tag) ?? document.createElement(tag));
+  setAttribute(element, "role", label ? "region" : null);
+  setAttribute(element, "aria-label", label ?? null);
+  return element;
 }
 
-startTheme();
-const inside = document.getElementById("record");
-const top = new Top();
-const now = make("vizor-now", NowView);
-const reign = make("vizor-reign", ReignView, "leader history");
-const journey = make("vizor-journey", JourneyView, "what happened");
-const closer = make("vizor-closer", CloserView, "details");
-const first = make("vizor-first", FirstView);
-const columns = el("div", { class: "columns wrap" }, journey, closer);
-const chooser = el("input", { type: "file", hidden: true, "aria-label": "logs to open" });
-chooser.multiple = true;
-reign.className = "wrap";
-closer.className = "closer";
-first.className = "first wrap";
-byId("story").append(reign, columns, chooser);
+initTheme();
+const embeddedLog = document.getElementById("record");
+const statusBar = new StatusBar();
+const healthView = defineView("vizor-now", HealthView);
+const leadersView = defineView("vizor-reign", LeaderTimelineView, "leader history");
+const incidentsView = defineView("vizor-journey", IncidentsView, "what happened");
+const detailLinks = defineView("vizor-closer", DetailLinksView, "details");
+const emptyState = defineView("vizor-first", EmptyStateView);
+const columns = el("div", { class: "columns wrap" }, incidentsView, detailLinks);
+const fileInput = el("input", { type: "file", hidden: true, "aria-label": "logs to open" });
+fileInput.multiple = true;
+leadersView.className = "wrap";
+detailLinks.className = "closer";
+emptyState.className = "first wrap";
+byId("story").append(leadersView, columns, fileInput);
 
 // ---- drawing ----
 
-let [announced, announcedAt, wanted, taught] = ["", 0, false, false];
+let [announced, announcedAt, drawScheduled, lessonsOpened] = ["", 0, false, false];
 
 /** Tells a screen reader how it is now, when that has changed. */
 function announce() {
-  const text = (story.moment?.title ?? []).map(plain).join(" ");
+  const text = (timeline.summary?.title ?? []).map(plainText).join(" ");
   if (text === announced || Date.now() - announcedAt < ANNOUNCE_EVERY_MS) return;
   [announced, announcedAt] = [text, Date.now()];
   setText(byId("announcer"), text);
 }
 
 function draw() {
-  wanted = false;
-  if (story.teaches && !taught) void learn();
-  taught ||= story.teaches;
-  const { moment, phase } = story;
-  const nothing = moment === null && story.told && phase.name === "live";
+  drawScheduled = false;
+  if (timeline.hasLessons && !lessonsOpened) void toggleLessons();
+  lessonsOpened ||= timeline.hasLessons;
+  const { summary, phase } = timeline;
+  const isEmpty = summary === null && timeline.received && phase.name === "live";
   // Where there is nothing, the expert's views have nothing either.
-  const level = isExpert(location.hash) && !nothing ? "expert" : "story";
+  const level = isAdvanced(location.hash) && !isEmpty ? "expert" : "story";
   setAttribute(document.body, "data-level", level);
-  now.draw(nothing ? NOTHING : moment, WAITING[phase.name] ?? "Waiting for vizor");
-  top.draw(story);
+  healthView.draw(isEmpty ? EMPTY_SUMMARY : summary,
+    PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
+  statusBar.draw(timeline);
   if (level !== "story") return;
-  if (nothing && !first.isConnected) byId("story").append(first);
-  first.hidden = !nothing;
-  columns.hidden = moment === null;
-  reign.draw(story);
-  if (moment) {
-    journey.draw(story, story.clock);
-    closer.draw(story);
+  if (isEmpty && !emptyState.isConnected) byId("story").append(emptyState);
+  emptyState.hidden = !isEmpty;
+  columns.hidden = summary === null;
+  leadersView.draw(timeline);
+  if (summary) {
+    incidentsView.draw(timeline, timeline.clock);
+    detailLinks.draw(timeline);
   }
   announce();
-  const head = moment ? `${moment.title.map(plain).join(" ")} · ` : "";
-  if (document.title !== `${head}graftd vizor`) document.title = `${head}graftd vizor`;
+  const prefix = summary ? `${summary.title.map(plainText).join(" ")} · ` : "";
+  if (document.title !== `${prefix}graftd vizor`) document.title = `${prefix}graftd vizor`;
 }
 
-story.onChange = () => {
-  if (!wanted) requestAnimationFrame(draw);
-  wanted = true;
+timeline.onChange = () => {
+  if (!drawScheduled) requestAnimationFrame(draw);
+  drawScheduled = true;
 };
 
 // ---- what the reader can do ----
 
-let addressTimer = 0;
+let urlTimer = 0;
 
 /** The address has what is chosen, so that it can be sent to somebody. */
-function writeAddress() {
-  clearTimeout(addressTimer);
-  const { chosen, row } = story;
-  const fields = new URLSearchParams({ story: chosen, ...(row >= 0 && { row: String(row) }) });
-  const hash = chosen === "" ? "" : `#${fields.toString().replaceAll("%2F", "/")}`;
-  if (isExpert(location.hash) || hash === location.hash) return;
+function writeUrl() {
+  clearTimeout(urlTimer);
+  const { selectedId, stepIndex } = timeline;
+  const fields =
+    new URLSearchParams({ story: selectedId, ...(stepIndex >= 0 && { row: String(stepIndex) }) });
+  const hash = selectedId === "" ? "" : `#${fields.toString().replaceAll("%2F", "/")}`;
+  if (isAdvanced(location.hash) || hash === location.hash) return;
   history.replaceState(null, "", hash || location.pathname);
 }
 
 /** Not at once: a browser takes only so many addresses. */
-function remember() {
-  clearTimeout(addressTimer);
-  addressTimer = setTimeout(writeAddress, ADDRESS_AFTER_MS);
+function scheduleUrlUpdate() {
+  clearTimeout(urlTimer);
+  urlTimer = setTimeout(writeUrl, URL_DEBOUNCE_MS);
 }
 
-/** @param {boolean} moved whether it leads to an incident that may be out of view */
-function chosen(moved) {
-  remember();
-  if (!moved) return true;
+/** @param {boolean} scroll whether it leads to an incident that may be out of view */
+function afterSelect(scroll) {
+  scheduleUrlUpdate();
+  if (!scroll) return true;
   draw();
   const open = document.querySelector(".open-incident");
   const { top: upper = 0 } = open?.getBoundingClientRect() ?? {};
@@ -136,121 +139,121 @@ function chosen(moved) {
   return true;
 }
 
-let timer = 0;
+let playTimer = 0;
 
-function stop() {
-  clearTimeout(timer);
-  story.playing = false;
+function stopPlayback() {
+  clearTimeout(playTimer);
+  timeline.playing = false;
 }
 
 /** Goes through the open incident, row by row. */
-function play() {
-  const goOn = () => {
-    story.playing = story.step(1);
-    if (story.playing) timer = setTimeout(goOn, ROW_PLAYED_MS);
-    story.onChange();
-    remember();
+function togglePlayback() {
+  const advance = () => {
+    timeline.playing = timeline.moveStep(1);
+    if (timeline.playing) playTimer = setTimeout(advance, PLAY_STEP_MS);
+    timeline.onChange();
+    scheduleUrlUpdate();
   };
-  const { playing, open } = story;
-  stop();
-  if (playing || !open) return story.onChange();
-  if (story.row >= open.steps.length - 1) story.choose(open.id);
-  goOn();
+  const { playing, open } = timeline;
+  stopPlayback();
+  if (playing || !open) return timeline.onChange();
+  if (timeline.stepIndex >= open.steps.length - 1) timeline.select(open.id);
+  advance();
 }
 
-/** @param {() => HTMLDialogElement} made */
-function dialog(made) {
+/** @param {() => HTMLDialogElement} create */
+function showDialog(create) {
   const open = /** @type {HTMLDialogElement|null} */ (document.querySelector("dialog[open]"));
   if (open) return open.close();
-  const one = made();
-  one.addEventListener("close", () => one.remove());
-  document.body.append(one);
-  toggleDialog(one);
+  const element = create();
+  element.addEventListener("close", () => element.remove());
+  document.body.append(element);
+  toggleDialog(element);
 }
 
 /** Opens the lessons above the story, or closes them. */
-async function learn() {
+async function toggleLessons() {
   const open = document.querySelector("vizor-learn");
-  const hidden = isExpert(location.hash);
+  const hidden = isAdvanced(location.hash);
   if (hidden) location.hash = "story";
   if (open) return hidden || open.remove();
-  await styled("lessons.css");
-  const { lessonsView } = await import("./views/lessons.js");
-  byId("story").prepend(await lessonsView() ?? "");
+  await loadStylesheet("lessons.css");
+  const { createLessonsView } = await import("./views/lessons.js");
+  byId("story").prepend(await createLessonsView() ?? "");
 }
 
 /** @param {File[]} files */
 async function openFiles(files) {
   if (files.length === 0) return;
-  story.notice = "Reading …";
-  story.onChange();
+  timeline.notice = "Reading …";
+  timeline.onChange();
   try {
     const opened = await openLogs(files);
     connection.stop();
-    Object.assign(story, { notice: "", file: opened });
-    story.setPhase({ name: "file", since: Date.now(), retryAt: 0, why: opened.name });
-    story.begin(opened.story ?? {}, opened.name);
-    story.choose("");
-    if (!opened.story) location.hash = "view=overview";
-    if (isExpert(location.hash)) (await expert()).showFile();
+    Object.assign(timeline, { notice: "", file: opened });
+    timeline.setPhase({ name: "file", since: Date.now(), retryAt: 0, why: opened.name });
+    timeline.replace(opened.timeline ?? {}, opened.name);
+    timeline.select("");
+    if (!opened.timeline) location.hash = "view=overview";
+    if (isAdvanced(location.hash)) (await loadAdvanced()).showFile();
   } catch (error) {
-    story.notice = /** @type {Error} */ (error).message;
+    timeline.notice = /** @type {Error} */ (error).message;
   }
-  story.onChange();
+  timeline.onChange();
 }
 
 /** What both levels have. @type {Record<string, () => void>} */
-const COMMON = {
-  o: () => chooser.click(),
-  L: () => (story.teaches ? void learn() : dialog(lessons)),
+const SHARED_ACTIONS = {
+  o: () => fileInput.click(),
+  L: () => (timeline.hasLessons ? void toggleLessons() : showDialog(lessonsDialog)),
   t: () => {
-    nextTheme();
-    story.onChange();
+    cycleTheme();
+    timeline.onChange();
   },
 };
 
 /** @type {Record<string, () => unknown>} */
 const ACTIONS = {
-  "[": () => story.turn(1) && chosen(true),
-  "]": () => story.turn(-1) && chosen(true),
-  ArrowRight: () => story.step(1) && chosen(false),
-  ArrowLeft: () => story.step(-1) && chosen(false),
+  "[": () => timeline.moveIncident(1) && afterSelect(true),
+  "]": () => timeline.moveIncident(-1) && afterSelect(true),
+  ArrowRight: () => timeline.moveStep(1) && afterSelect(false),
+  ArrowLeft: () => timeline.moveStep(-1) && afterSelect(false),
   l: () => {
-    story.notice = "";
-    story.follow();
-    remember();
+    timeline.notice = "";
+    timeline.follow();
+    scheduleUrlUpdate();
   },
-  p: play,
+  p: togglePlayback,
   y: () => {
-    writeAddress();
+    writeUrl();
     void copyText(location.href, document.querySelector("[data-copy] span"));
   },
-  "?": () => dialog(guide),
+  "?": () => showDialog(legendDialog),
 };
 
 /** @param {string} key */
-function act(key) {
+function handleKey(key) {
   const view = /^\d$/.test(key) && VIEWS.at(Number(key) - 1);
   if (view) location.hash = `view=${view}`;
-  if (key !== "p") stop();
-  const action = COMMON[key] ?? ACTIONS[key === "Escape" ? "l" : key];
+  if (key !== "p") stopPlayback();
+  const action = SHARED_ACTIONS[key] ?? ACTIONS[key === "Escape" ? "l" : key];
   action?.();
   return Boolean(action || view);
 }
 
-onData(document, "aria-keyshortcuts", (key) => void keys.press(key));
+delegateClick(document, "aria-keyshortcuts", (key) => void keys.press(key));
 byId("retry").addEventListener("click", () => connection.retryNow());
-journey.onChoose = (/** @type {string} */ id, /** @type {number} */ row) => {
-  stop();
-  story.choose(id, row);
-  chosen(row < 0);
+incidentsView.onSelect = (/** @type {string} */ id, /** @type {number} */ stepIndex) => {
+  stopPlayback();
+  timeline.select(id, stepIndex);
+  afterSelect(stepIndex < 0);
 };
-reign.onChoose = (/** @type {number} */ at) => {
-  stop();
-  story.go(at);
-  chosen(false);
+leadersView.onSelect = (/** @type {number} */ at) => {
+  stopPlayback();
+  timeline.seek(at);
+  afterSelect(false);
 };
-chooser.addEventListener("change", () => void openFiles([...(chooser.files ?? [])]));
+fileInput.addEventListener("change", () => void openFiles([...(fileInput.files ?? [])]));
 addEventListener("dragover", (drag) => drag.preventDefault());
 addEventListener("drop", (drop) => {
   drop.preventDefault();
@@ -259,83 +262,84 @@ addEventListener("drop", (drop) => {
 
 // ---- the two levels ----
 
-async function expert() {
-  void styled("advanced.css");
+async function loadAdvanced() {
+  void loadStylesheet("advanced.css");
   return import("./advanced.js");
 }
 
 async function route() {
   const { hash } = location;
-  stop();
-  if (!isExpert(hash)) {
-    story.settle();
+  stopPlayback();
+  if (!isAdvanced(hash)) {
+    timeline.adoptCursor();
     const link = new URLSearchParams(hash.slice(1));
     const id = link.get("story");
-    if (id) story.choose(id, Number(link.get("row") ?? -1));
-    else remember();
-    keys.give(act);
-    return story.onChange();
+    if (id) timeline.select(id, Number(link.get("row") ?? -1));
+    else scheduleUrlUpdate();
+    keys.setHandler(handleKey);
+    return timeline.onChange();
   }
-  keys.give(null);
+  keys.setHandler(null);
   try {
-    const views = await expert();
-    if (!isExpert(location.hash)) return;
-    views.enter();
-    keys.give((key) => (COMMON[key] ? act(key) : views.act(key)));
+    const advanced = await loadAdvanced();
+    if (!isAdvanced(location.hash)) return;
+    advanced.enter();
+    keys.setHandler((key) => (SHARED_ACTIONS[key] ? handleKey(key) : advanced.handleKey(key)));
   } catch (error) {
-    story.notice = `The views could not be loaded: ${/** @type {Error} */ (error).message}. ` +
+    timeline.notice = `The views could not be loaded: ${/** @type {Error} */ (error).message}. ` +
       "Reload the page when vizor is back.";
-    keys.give(act);
+    keys.setHandler(handleKey);
   }
-  story.onChange();
+  timeline.onChange();
 }
 
 // ---- the story as it is known ----
 
 /** What this browser remembers is there before vizor answers. */
-function recall() {
+function loadCache() {
   try {
-    const known = localStorage.getItem(KNOWN_KEY);
-    if (known) story.begin(JSON.parse(known));
+    const cached = localStorage.getItem(CACHE_KEY);
+    if (cached) timeline.replace(JSON.parse(cached));
   } catch {
     // As on the first visit.
   }
-  story.told = false;
+  timeline.received = false;
 }
 
-function keep() {
-  const { members, now: last, leaders: all, incidents, healthy_periods, source, told } = story;
+function saveCache() {
+  const { members, now: last, leaders: all, incidents, healthy_periods, source, received } =
+    timeline;
   const text = JSON.stringify({ members, now: last, leaders: all, incidents, healthy_periods });
-  if (source !== "" || !told || text.length > KNOWN_MAX) return;
+  if (source !== "" || !received || text.length > CACHE_CHARS_MAX) return;
   try {
-    localStorage.setItem(KNOWN_KEY, text);
+    localStorage.setItem(CACHE_KEY, text);
   } catch {
     // A browser that keeps nothing waits for vizor.
   }
 }
 
-async function ask() {
+async function fetchTimeline() {
   try {
-    const answer = await fetch(`api/story?n=${INCIDENTS_MAX}`, { cache: "no-store" });
-    if (answer.ok && story.source === "") story.hear(await answer.json());
+    const response = await fetch(`api/story?n=${INCIDENTS_MAX}`, { cache: "no-store" });
+    if (response.ok && timeline.source === "") timeline.mergeFetched(await response.json());
   } catch {
     // The connection tells that vizor is gone.
   }
 }
 
-if (inside) {
-  const { link, story: told } = inside.dataset;
-  story.setPhase({ name: "file", since: Date.now(), retryAt: 0, why: "" });
-  story.begin(JSON.parse(decodeURIComponent(told ?? "%7B%7D")), "this file");
+if (embeddedLog) {
+  const { link, story: encoded } = embeddedLog.dataset;
+  timeline.setPhase({ name: "file", since: Date.now(), retryAt: 0, why: "" });
+  timeline.replace(JSON.parse(decodeURIComponent(encoded ?? "%7B%7D")), "this file");
   if (!location.hash) history.replaceState(null, "", link || location.href);
 } else {
-  recall();
-  story.onAnew = () => void ask();
+  loadCache();
+  timeline.onLogChange = () => void fetchTimeline();
   connection.connect();
-  void ask();
-  addEventListener("pagehide", keep);
+  void fetchTimeline();
+  addEventListener("pagehide", saveCache);
   addEventListener("online", () => connection.retryNow());
 }
 addEventListener("hashchange", () => void route());
-setInterval(() => story.onChange(), TICK_MS);
+setInterval(() => timeline.onChange(), TICK_MS);
 void route();

@@ -1,6 +1,6 @@
 // How a test reads the page: the same for the stand-in and for the real vizor.
 
-import { visible } from "../../../viz/ui/core/sanitize.js";
+import { sanitize } from "../../../viz/ui/core/sanitize.js";
 
 export async function until(what, check, timeoutMs = 15_000) {
   const end = Date.now() + timeoutMs;
@@ -109,7 +109,7 @@ async function walkSome(page, sorted, look) {
 
 // A stranger's text as the open details show it: as a JSON string, then made visible.
 export function asShownInJson(text) {
-  return visible(JSON.stringify(text), 100_000).slice(1, -1);
+  return sanitize(JSON.stringify(text), 100_000).slice(1, -1);
 }
 
 // What the document consists of besides text: hostile text must not add to it.

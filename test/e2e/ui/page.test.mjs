@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { visible } from "../../../viz/ui/core/sanitize.js";
+import { sanitize } from "../../../viz/ui/core/sanitize.js";
 import { FakeVizor } from "../../../viz/ui/test/fake_vizor.mjs";
 import { Story } from "../../../viz/ui/test/story.mjs";
 import { ARTEFACTS, OVERVIEW } from "./browser.mjs";
@@ -75,18 +75,18 @@ test("hostile text is shown as text, wherever it comes from", async () => {
     state.counters[a] = 3;
     vizor.push(events, state);
     await until("show the hostile verdict", async () =>
-      (await verdictOf(page)) === visible(`${a} leads term 3 · ${b}`));
+      (await verdictOf(page)) === sanitize(`${a} leads term 3 · ${b}`));
     const opened = new Set(HOSTILE_ONCE);
     const ordinals = HOSTILE.map((_, at) => first + at);
     const looksLikeText = (row) => {
       const text = HOSTILE[row.n - first].replaceAll("\ud800", "\ufffd");
-      assert.equal(row.text, visible(text.slice(0, 400)));
+      assert.equal(row.text, sanitize(text.slice(0, 400)));
       assert.equal(row.height, 22);
     };
     // The overview has room for the beginning, then an ellipsis.
     const beginsLikeText = (row) => {
       const text = HOSTILE[row.n - first].replaceAll("\ud800", "\ufffd");
-      const cut = Array.from({ length: 80 }, (_, more) => visible(text, 20 + more));
+      const cut = Array.from({ length: 80 }, (_, more) => sanitize(text, 20 + more));
       return cut.includes(row.text) && row.height === 22;
     };
     await page.click('#tabs [data-view="events"]');

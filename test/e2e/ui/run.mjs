@@ -17,7 +17,7 @@ import { execFile } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
-import { visible } from "../../../viz/ui/core/sanitize.js";
+import { sanitize } from "../../../viz/ui/core/sanitize.js";
 import { ARTEFACTS, openBrowser, openTab, OVERVIEW } from "./browser.mjs";
 import { HOSTILE_ONCE } from "./hostile.mjs";
 import {
@@ -78,7 +78,7 @@ async function checkHostileKeys(page, { vizor, node, timeoutMs }) {
   }
   await walkEvents(page, keyOf.keys(), (row, shown) => {
     const key = keyOf.get(row.n);
-    assert.ok(shown.includes(asShownInJson(key).slice(0, 100)), `the key is text: ${visible(key)}`);
+    assert.ok(shown.includes(asShownInJson(key).slice(0, 100)), `the key is text: ${sanitize(key)}`);
   });
   await setFilter(page, "-hb");
   await page.keyboard.press("Escape");

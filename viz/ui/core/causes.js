@@ -3,14 +3,14 @@
 // only heartbeats led to is routine: most of an idle stream, and hidden by default.
 
 import { CHUNK_ROWS } from "./journal.js";
-import { Repeats } from "./repeats.js";
+import { RepeatGrouper } from "./repeats.js";
 import { FOLD, PRESENT } from "./schema.js";
 
 /** As far as a cause is looked for, in events. */
-const REACH_MAX = 50_000;
+const CAUSE_SEARCH_MAX = 50_000;
 const CHAIN_MAX = 64;
 const EFFECTS_MAX = 50;
-const EFFECTS_REACH = 4000;
+const EFFECTS_SEARCH_MAX = 4000;
 const HEARTBEATS_MAX = 8192;
 
 /** @typedef {import("./journal.js").Journal} Journal */
@@ -21,12 +21,12 @@ const HEARTBEATS_MAX = 8192;
  * @param {Journal} journal
  * @param {number} n
  */
-export function chainOf(journal, n) {
+export function causalChain(journal, n) {
   const chain = [n];
-  let at = causeOf(journal, n);
-  while (at >= 0 && chain.length < CHAIN_MAX) {
-    chain.push(at);
-    at = causeOf(journal, at);
+  let cause = causeOf(journal, n);
+  while (cause >= 0 && chain.length < CHAIN_MAX) {
+    chain.push(cause);
+    cause = causeOf(journal, cause);
   }
   return chain;
 }
@@ -40,11 +40,11 @@ export function causeOf(journal, n) {
   const row = columns(journal, n);
   if (!row) return -1;
   if (row.cause > 0) {
-    return search(journal, n - 1, -1, (one) =>
-      one.node === row.node && one.seq === row.cause && one.inc === row.inc);
+    return search(journal, n - 1, -1, (other) =>
+      other.node === row.node && other.seq === row.cause && other.inc === row.inc);
   }
   if (row.mid === 0 || !["msg.recv", "msg.drop"].includes(row.type)) return -1;
-  return search(journal, n - 1, -1, (one) => one.mid === row.mid && one.type === "msg.send");
+  return search(journal, n - 1, -1, (other) => other.mid === row.mid && other.type === "msg.send");
 }
 
 /**
@@ -57,13 +57,13 @@ export function effectsOf(journal, n) {
   /** @type {number[]} */
   const found = [];
   if (!row) return found;
-  const end = Math.min(journal.end, n + EFFECTS_REACH);
-  for (let at = n + 1; at < end && found.length < EFFECTS_MAX; at += 1) {
-    const one = columns(journal, at);
-    if (!one) continue;
-    const own = one.node === row.node && one.inc === row.inc && one.cause === row.seq;
-    const arrival = row.type === "msg.send" && row.mid > 0 && one.mid === row.mid;
-    if ((own && row.seq > 0) || arrival) found.push(at);
+  const end = Math.min(journal.end, n + EFFECTS_SEARCH_MAX);
+  for (let next = n + 1; next < end && found.length < EFFECTS_MAX; next += 1) {
+    const other = columns(journal, next);
+    if (!other) continue;
+    const caused = other.node === row.node && other.inc === row.inc && other.cause === row.seq;
+    const delivered = row.type === "msg.send" && row.mid > 0 && other.mid === row.mid;
+    if ((caused && row.seq > 0) || delivered) found.push(next);
   }
   return found;
 }
@@ -74,9 +74,9 @@ export function effectsOf(journal, n) {
  * @param {number} n
  * @param {1|-1} step
  */
-export function neighbour(journal, n, step) {
+export function adjacentEvent(journal, n, step) {
   const row = columns(journal, n);
-  return row ? search(journal, n + step, step, (one) => one.node === row.node) : -1;
+  return row ? search(journal, n + step, step, (other) => other.node === row.node) : -1;
 }
 
 /**
@@ -86,9 +86,9 @@ export function neighbour(journal, n, step) {
  */
 export function findEvent(journal, id) {
   const match = /^(.*)\/(\d+)\/(\d+)$/s.exec(id);
-  const node = match ? journal.nodes.numbers.get(match[1] ?? "") : undefined;
+  const node = match ? journal.nodes.ids.get(match[1] ?? "") : undefined;
   if (!match || node === undefined) return -1;
-  const inc = journal.lives.numbers.get(match[2] ?? "");
+  const inc = journal.incarnations.ids.get(match[2] ?? "");
   const seq = Number(match[3]);
   for (let n = journal.end - 1; n >= journal.first; n -= 1) {
     const row = columns(journal, n);
@@ -112,7 +112,7 @@ export function idOf({ node, inc = 0, n, seq = n }) {
  * @param {(row: Columns) => boolean} matches
  */
 function search(journal, from, step, matches) {
-  const [low, high] = [Math.max(journal.first, from - REACH_MAX), from + REACH_MAX];
+  const [low, high] = [Math.max(journal.first, from - CAUSE_SEARCH_MAX), from + CAUSE_SEARCH_MAX];
   for (let n = from; n >= low && n < Math.min(journal.end, high); n += step) {
     const row = columns(journal, n);
     if (row && matches(row)) return n;
@@ -151,16 +151,16 @@ function columns(journal, n) {
 export class Heartbeats {
   constructor() {
     this.receipts = new RecentSet();
-    this.answers = new RecentSet();
+    this.replies = new RecentSet();
     this.sent = new RecentSet();
-    this.repeats = new Repeats();
+    this.repeats = new RepeatGrouper();
   }
 
   /**
    * Whether the message that an event tells of is a heartbeat.
    * @param {ClusterEvent} event
    */
-  isBeat(event) {
+  isHeartbeat(event) {
     return this.sent.has(String(event.d?.["id"]));
   }
 
@@ -202,9 +202,9 @@ export class Heartbeats {
       return true;
     }
     if (details["kind"] !== "AppendEntriesReply" || details["ok"] === false) return false;
-    if (event.type === "msg.recv") return this.answers.has(id);
+    if (event.type === "msg.recv") return this.replies.has(id);
     const routine = this.receipts.has(causeIdOf(event));
-    if (routine && id !== "") this.answers.add(id);
+    if (routine && id !== "") this.replies.add(id);
     return routine;
   }
 }
@@ -219,21 +219,21 @@ function causeIdOf(event) {
 class RecentSet {
   constructor() {
     /** @type {Set<string>} */
-    this.young = new Set();
+    this.recent = new Set();
     /** @type {Set<string>} */
-    this.old = new Set();
+    this.older = new Set();
   }
 
   /** @param {string} item */
   add(item) {
-    this.young.add(item);
-    if (this.young.size < HEARTBEATS_MAX / 2) return;
-    this.old = this.young;
-    this.young = new Set();
+    this.recent.add(item);
+    if (this.recent.size < HEARTBEATS_MAX / 2) return;
+    this.older = this.recent;
+    this.recent = new Set();
   }
 
   /** @param {string} item */
   has(item) {
-    return this.young.has(item) || this.old.has(item);
+    return this.recent.has(item) || this.older.has(item);
   }
 }

@@ -3,25 +3,25 @@
 
 import { findEvent } from "./causes.js";
 import { PRESENT } from "./schema.js";
-import { nearestWith } from "./search.js";
+import { findNearest } from "./search.js";
 
 const LINK_WAIT_MS = 5000;
 const LINK_LOADS_MAX = 40;
 /** So long the page says that a search began anew. */
-const AGAIN_MS = 5000;
+const NOTICE_MS = 5000;
 
 /** @typedef {import("./store.js").Store} Store */
 
 /**
  * @param {Store} store
- * @param {(n: number) => void} choose
+ * @param {(n: number) => void} selectEvent
  */
-export function seekerOf(store, choose) {
+export function createSeeker(store, selectEvent) {
   /** @param {number} n */
   const jump = async (n) => {
-    while (store.loading) await pause(50);
+    while (store.loading) await sleep(50);
     await store.loadAround(n);
-    if (store.journal.has(n)) choose(n);
+    if (store.journal.has(n)) selectEvent(n);
   };
 
   /**
@@ -32,26 +32,26 @@ export function seekerOf(store, choose) {
    */
   const find = async (text, step) => {
     const from = store.cursor;
-    let said = "";
+    let notice = "";
     try {
-      let n = await nearestWith(text, from, step);
+      let n = await findNearest(text, from, step);
       if (n < 0) {
-        n = await nearestWith(text, step > 0 ? -1 : store.position, step);
-        said = n < 0 ? `no event contains “${text}”`
+        n = await findNearest(text, step > 0 ? -1 : store.position, step);
+        notice = n < 0 ? `no event contains “${text}”`
           : n === from ? `no other event contains “${text}”`
             : `“${text}”: search wrapped to the ${step > 0 ? "start" : "end"}`;
       }
       if (n >= 0) await jump(n);
     } catch (error) {
-      said = /** @type {Error} */ (error).message;
+      notice = /** @type {Error} */ (error).message;
     }
-    store.notice = said;
+    store.notice = notice;
     store.changed();
-    if (said !== "") setTimeout(() => {
-      if (store.notice !== said) return;
+    if (notice !== "") setTimeout(() => {
+      if (store.notice !== notice) return;
       store.notice = "";
       store.changed();
-    }, AGAIN_MS);
+    }, NOTICE_MS);
   };
 
   /**
@@ -59,38 +59,38 @@ export function seekerOf(store, choose) {
    * @param {string} id
    * @param {number} near its ordinal when the link was made; -1 if it is not known
    */
-  const openMoment = async (id, near) => {
-    const none = () => store.journal.count === 0;
-    for (let waited = 0; none() && waited < LINK_WAIT_MS; waited += 50) await pause(50);
-    const known = near >= store.serverFirst;
+  const openLinkedEvent = async (id, near) => {
+    const isEmpty = () => store.journal.count === 0;
+    for (let waited = 0; isEmpty() && waited < LINK_WAIT_MS; waited += 50) await sleep(50);
+    const hasHint = near >= store.serverFirst;
     for (let loads = 0; loads < LINK_LOADS_MAX; loads += 1) {
       const n = findEvent(store.journal, id);
-      if (n >= 0) return choose(n);
-      if (known ? store.journal.has(near) : !store.hasEarlier) break;
-      if (store.loading) await pause(50);
-      else await (known ? store.loadAround(near) : store.loadEarlier());
+      if (n >= 0) return selectEvent(n);
+      if (hasHint ? store.journal.has(near) : !store.hasEarlier) break;
+      if (store.loading) await sleep(50);
+      else await (hasHint ? store.loadAround(near) : store.loadEarlier());
     }
     store.notice = `the linked event ${id} is not in vizor’s event log`;
     store.changed();
   };
-  return { jump, find, openMoment };
+  return { jump, find, openLinkedEvent };
 }
 
 /** @param {number} ms */
-function pause(ms) {
-  return new Promise((done) => setTimeout(done, ms));
+function sleep(ms) {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 /** Moves the cursor on in proportion to the time between the events. */
 export class Player {
   /**
    * @param {Store} store
-   * @param {() => number} factor how fast, 1 is as it happened
+   * @param {() => number} speed how fast, 1 is as it happened
    * @param {(n: number) => void} onMove
    */
-  constructor(store, factor, onMove) {
+  constructor(store, speed, onMove) {
     this.store = store;
-    this.factor = factor;
+    this.speed = speed;
     this.onMove = onMove;
     this.drawnAt = 0;
     this.time = 0;
@@ -105,14 +105,14 @@ export class Player {
     if (store.selected < 0) store.select(first, false, Date.now());
     this.time = store.cursorAt;
     this.drawnAt = performance.now();
-    requestAnimationFrame((now) => this.#on(now));
+    requestAnimationFrame((now) => this.#advance(now));
   }
 
   /** @param {number} now ms */
-  #on(now) {
+  #advance(now) {
     const { store } = this;
     if (!store.playing) return;
-    this.time += Math.max(now - this.drawnAt, 0) * 1000 * this.factor();
+    this.time += Math.max(now - this.drawnAt, 0) * 1000 * this.speed();
     this.drawnAt = now;
     const n = store.journal.nearest(store.journal.atTime(this.time) + 1, -1, PRESENT);
     if (n > store.selected) {
@@ -121,6 +121,6 @@ export class Player {
     }
     if (store.journal.nearest(store.selected, 1, PRESENT) < 0) store.playing = false;
     store.changed();
-    requestAnimationFrame((next) => this.#on(next));
+    requestAnimationFrame((next) => this.#advance(next));
   }
 }

@@ -1,6 +1,6 @@
 // The only place that makes elements. Text goes in as text nodes, attributes by an allow-list.
 
-import { visible } from "./sanitize.js";
+import { sanitize } from "./sanitize.js";
 
 const ATTRIBUTES = new Set([
   "class", "id", "role", "type", "for", "title", "tabindex", "scope", "value", "viewBox", "width",
@@ -21,7 +21,7 @@ const ATTRIBUTES = new Set([
  */
 export function el(tag, attributes = {}, ...children) {
   const node = document.createElement(tag);
-  return finish(node, attributes, children);
+  return populate(node, attributes, children);
 }
 
 /**
@@ -33,7 +33,7 @@ export function el(tag, attributes = {}, ...children) {
  */
 export function svg(tag, attributes = {}, ...children) {
   const node = document.createElementNS("http://www.w3.org/2000/svg", tag);
-  return finish(node, attributes, children);
+  return populate(node, attributes, children);
 }
 
 /**
@@ -42,8 +42,8 @@ export function svg(tag, attributes = {}, ...children) {
  * @param {Attributes} attributes
  * @param {Child[]} children
  */
-function finish(node, attributes, children) {
-  decorate(node, attributes);
+function populate(node, attributes, children) {
+  applyAttributes(node, attributes);
   for (const child of children) {
     if (child instanceof Node) node.append(child);
     else if (child || child === 0) node.append(String(child));
@@ -55,11 +55,11 @@ function finish(node, attributes, children) {
  * @param {Element} node
  * @param {Attributes} attributes
  */
-function decorate(node, attributes) {
+function applyAttributes(node, attributes) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === null || value === undefined || value === false) continue;
-    const known = ATTRIBUTES.has(name) || name.startsWith("data-") || name.startsWith("aria-");
-    if (!known) throw new Error(`the attribute ${name} is not on the list`);
+    const allowed = ATTRIBUTES.has(name) || name.startsWith("data-") || name.startsWith("aria-");
+    if (!allowed) throw new Error(`the attribute ${name} is not on the list`);
     node.setAttribute(name, value === true ? "" : String(value));
   }
 }
@@ -75,7 +75,7 @@ export function muted(...children) {
  * @param {number} [max]
  */
 export function bdi(text, max) {
-  return el("bdi", {}, visible(text, max));
+  return el("bdi", {}, sanitize(text, max));
 }
 
 /**
@@ -84,9 +84,9 @@ export function bdi(text, max) {
  * @param {() => void} action
  */
 export function smallButton(text, label, action) {
-  const made = el("button", { class: "small", "aria-label": label }, text);
-  made.addEventListener("click", action);
-  return made;
+  const element = el("button", { class: "small", "aria-label": label }, text);
+  element.addEventListener("click", action);
+  return element;
 }
 
 /**
@@ -113,7 +113,7 @@ export function scrollBox(name, label, content) {
  * @param {string} title
  * @param {...Child} rest
  */
-export function dialogOf(title, ...rest) {
+export function createDialog(title, ...rest) {
   const close = el("button", {}, "Close");
   const dialog = el("dialog", { "aria-label": title },
     el("div", { class: "help-head" }, el("h2", {}, title), close), ...rest);
@@ -143,8 +143,8 @@ export function byId(id) {
  */
 export function setText(node, text) {
   const { firstChild } = node;
-  const told = firstChild instanceof Element ? node : firstChild ?? node;
-  if (told.textContent !== text) told.textContent = text;
+  const target = firstChild instanceof Element ? node : firstChild ?? node;
+  if (target.textContent !== text) target.textContent = text;
 }
 
 /**
@@ -154,7 +154,9 @@ export function setText(node, text) {
  */
 export function setAttribute(node, name, value) {
   if (value === null) node.removeAttribute(name);
-  else if (node.getAttribute(name) !== String(value)) decorate(node, { [name]: String(value) });
+  else if (node.getAttribute(name) !== String(value)) {
+    applyAttributes(node, { [name]: String(value) });
+  }
 }
 
 /**
@@ -163,7 +165,7 @@ export function setAttribute(node, name, value) {
  * @param {string} name
  * @param {(value: string, element: Element) => void} action
  */
-export function onData(element, name, action) {
+export function delegateClick(element, name, action) {
   element.addEventListener("click", ({ target }) => {
     const found = target instanceof Element ? target.closest(`[${name}]`) : null;
     if (found) action(found.getAttribute(name) ?? "", found);

@@ -1,12 +1,12 @@
 // What it looks like when a leader stops, for those who have no cluster yet: of a recorded run.
 
 const AT = 1_764_019_545_469_000;
-const states = (/** @type {string[]} */ ...words) => words.map((word) => {
-  const [role = "", term] = word.split(" ");
+const states = (/** @type {string[]} */ ...specs) => specs.map((spec) => {
+  const [role = "", term] = spec.split(" ");
   return { role, term: Number(term ?? 0) };
 });
 
-/** @type {Partial<import("./timeline.js").Story>} */
+/** @type {Partial<import("./timeline.js").Timeline>} */
 export const EXAMPLE = {
   members: ["node0", "node1", "node2"],
   incidents: [{

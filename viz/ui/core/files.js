@@ -12,7 +12,13 @@ const LINES_MAX = 200_000;
 const BATCH = 5000;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
-/** @typedef {{events: ClusterEvent[], bad: number, why: string, cut: boolean}} Record */
+/**
+ * @typedef {object} ParsedLog
+ * @property {ClusterEvent[]} events
+ * @property {number} invalid The number of lines that are not events.
+ * @property {string} firstError The error for the first invalid line.
+ * @property {boolean} truncated True if the text has more than LINES_MAX lines.
+ */
 
 /**
  * Shows a record instead of a live vizor.
@@ -20,12 +26,13 @@ const BATCH = 5000;
  * @param {string} text
  * @param {string} name
  * @param {number} now ms
- * @param {any} [told] the cluster as it was when the file was made
+ * @param {any} [savedState] the cluster as it was when the file was made
  */
-export function openRecord(store, text, name, now, told) {
-  const { events, bad, why, cut } = readLines(text);
+export function openEventLog(store, text, name, now, savedState) {
+  const { events, invalid, firstError, truncated } = readLines(text);
   if (events.length === 0) {
-    return `${name} has no events${bad > 0 ? `: ${why}` : ""}; expected one JSON object per line`;
+    return `${name} has no events${invalid > 0 ? `: ${firstError}` : ""}; ` +
+      "expected one JSON object per line";
   }
   source.local = events;
   const { length } = events;
@@ -36,46 +43,46 @@ export function openRecord(store, text, name, now, told) {
     store.receive({ type: "events", from: first + from, events: events.slice(from, from + BATCH),
       state: null, lag_ms: 0 }, now);
   }
-  const counters = { events: length, malformed: bad };
-  store.state = stateOf(store.replay.live, told ?? { counters });
+  const counters = { events: length, malformed: invalid };
+  store.state = stateOf(store.replay.live, savedState ?? { counters });
   store.setPhase({ name: "file", since: now, retryAt: 0, why: name });
-  const notes = [bad > 0 ? `invalid lines: ${bad}, first at ${why}` : "",
-    cut ? `only the first ${LINES_MAX} lines were read` : ""].filter(Boolean);
+  const notes = [invalid > 0 ? `invalid lines: ${invalid}, first at ${firstError}` : "",
+    truncated ? `only the first ${LINES_MAX} lines were read` : ""].filter(Boolean);
   return [`${name}: ${length} events`, ...notes].join("; ");
 }
 
 /**
  * @param {string} text
- * @returns {Record}
+ * @returns {ParsedLog}
  */
 function readLines(text) {
   /** @type {ClusterEvent[]} */
   const events = [];
-  let [bad, why] = [0, ""];
+  let [invalid, firstError] = [0, ""];
   const lines = text.split("\n");
-  for (let at = 0; at < Math.min(lines.length, LINES_MAX); at += 1) {
-    const line = lines[at]?.trim() ?? "";
+  for (let i = 0; i < Math.min(lines.length, LINES_MAX); i += 1) {
+    const line = lines[i]?.trim() ?? "";
     if (line === "") continue;
     try {
-      events.push(checked(JSON.parse(line)));
+      events.push(toEvent(JSON.parse(line)));
     } catch (error) {
-      bad += 1;
-      why ||= `line ${at + 1}: ${/** @type {Error} */ (error).message}`;
+      invalid += 1;
+      firstError ||= `line ${i + 1}: ${/** @type {Error} */ (error).message}`;
     }
   }
   if (events.some((event) => event.n < 0)) events.sort(byClock);
   // A part of a longer record keeps its ordinals, if none is missing.
   const first = Math.max(events[0]?.n ?? 0, 0);
-  const whole = events.every((event, at) => event.n === first + at);
-  events.forEach((event, at) => (event.n = at + (whole ? first : 0)));
-  return { events, bad, why, cut: lines.length > LINES_MAX };
+  const contiguous = events.every((event, i) => event.n === first + i);
+  events.forEach((event, i) => (event.n = i + (contiguous ? first : 0)));
+  return { events, invalid, firstError, truncated: lines.length > LINES_MAX };
 }
 
 /**
  * @param {any} value
  * @returns {ClusterEvent}
  */
-function checked(value) {
+function toEvent(value) {
   if (typeof value?.type !== "string" || typeof value.node !== "string") {
     throw new Error("an event needs a type and a node");
   }
@@ -138,9 +145,9 @@ export function toShiviz(events) {
  * @param {ClusterEvent[]} events
  * @param {string} link to what is shown: a hash
  * @param {unknown} state what the checks, for one, found
- * @param {unknown} story
+ * @param {unknown} timeline
  */
-export function toPage(index, style, script, events, link, state, story) {
+export function toStandaloneHtml(index, style, script, events, link, state, timeline) {
   const policy = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; " +
     "img-src data:; base-uri 'none'; form-action 'none'";
   const [open, close] = ["<scr" + "ipt type=", "</scr" + "ipt>"];
@@ -148,11 +155,11 @@ export function toPage(index, style, script, events, link, state, story) {
 <style>${style}</style>
 ${open}module>${script}${close}
 `;
-  const packed = (/** @type {unknown} */ value) => encodeURIComponent(JSON.stringify(value));
+  const encode = (/** @type {unknown} */ value) => encodeURIComponent(JSON.stringify(value));
   const data = toLines(events).replaceAll("<", "\\u003c");
   return index.replace(/<(link rel="?(?:stylesheet|modulepreload)|script)[^>]*>(<\/script>)?\n?/g,
     (_, tag) => (tag === "script" ? head : ""))
     // At the end: the script that is in it by now has the same words.
     .replace(/<.body>\s*<.html>\s*$/, () => `${open}text id=record data-link="${link}" ` +
-      `data-state="${packed(state)}" data-story="${packed(story)}">\n${data}${close}`);
+      `data-state="${encode(state)}" data-story="${encode(timeline)}">\n${data}${close}`);
 }

@@ -6,7 +6,7 @@
 import {
   FAULT, FOLD, GAP, INFERRED, LATE, LEVELS, NOTABLE, REPEATED, ROUTINE,
 } from "./schema.js";
-import { CHUNK_ROWS, MARK } from "./journal.js";
+import { CHUNK_ROWS, SEPARATOR } from "./journal.js";
 
 /** Hides what a cluster repeats all the time. */
 export const DEFAULT_FILTER = "-hb";
@@ -75,16 +75,16 @@ function parseTerm(token, negate) {
   if (!FIELDS.includes(field)) {
     return `“${name}” is not a field: use ${FIELDS.join(", ")}, or put the words in quotes.`;
   }
-  const values = field === "key" ? [rest.replaceAll('"', "")] : valuesOf(rest);
+  const values = field === "key" ? [rest.replaceAll('"', "")] : splitValues(rest);
   const term = { field, op: op === "=" ? ":" : op, values, negate };
-  return mistakeIn(term) || term;
+  return validateTerm(term) || term;
 }
 
 /**
  * Splits at commas that are not inside quotes.
  * @param {string} text
  */
-function valuesOf(text) {
+function splitValues(text) {
   const parts = text.match(/(?:"[^"]*"?|[^,"])+/g) ?? [""];
   return parts.map((part) => part.replaceAll('"', ""));
 }
@@ -93,7 +93,7 @@ function valuesOf(text) {
  * @param {Term} term
  * @returns {string} empty when there is none
  */
-function mistakeIn(term) {
+function validateTerm(term) {
   if (term.values.some((value) => value === "")) return `“${term.field}” needs a value.`;
   const ordered = ORDERED_FIELDS.includes(term.field);
   if (!ordered && term.op !== ":") return `“${term.field}” supports only “:”.`;
@@ -135,7 +135,7 @@ function compileTerm(term, journal) {
     return (n) => (journal.flags(n) & flag) !== 0;
   }
   if (ORDERED_FIELDS.includes(term.field)) return compileNumber(term, journal);
-  if (term.field === "key") return contains(journal, MARK + term.values[0] + MARK, false);
+  if (term.field === "key") return contains(journal, SEPARATOR + term.values[0] + SEPARATOR, false);
   if (term.field === "text") return contains(journal, term.values[0] ?? "", true);
   return compileNames(term, journal);
 }
@@ -161,7 +161,7 @@ function compare(op, left, right) {
  * @param {Journal} journal
  * @returns {(n: number) => number}
  */
-function reader(field, journal) {
+function columnReader(field, journal) {
   const column = COLUMNS[field];
   if (!column) return (n) => n;
   return (n) => journal.chunkOf(n)?.[column][n % CHUNK_ROWS] ?? 0;
@@ -175,7 +175,7 @@ function reader(field, journal) {
 function compileNumber(term, journal) {
   const level = term.field === "lvl";
   const values = term.values.map((value) => (level ? LEVELS.indexOf(value) : Number(value)));
-  const read = reader(term.field, journal);
+  const read = columnReader(term.field, journal);
   return (n) => values.some((value) => compare(term.op, read(n), value));
 }
 
@@ -190,13 +190,13 @@ function compileNames(term, journal) {
     msg: journal.messages }[term.field] ?? journal.types;
   const dotted = term.field === "type";
   /** @type {(boolean|undefined)[]} */
-  const known = [];
+  const cache = [];
   const matches = (/** @type {number} */ number) =>
     term.values.some((value) => nameMatches(names.at(number), value, dotted));
-  const read = reader(term.field, journal);
+  const read = columnReader(term.field, journal);
   return (n) => {
     const number = read(n);
-    return (known[number] ??= matches(number));
+    return (cache[number] ??= matches(number));
   };
 }
 
@@ -214,19 +214,19 @@ function nameMatches(name, pattern, dotted) {
  * Searches the bytes of a row's text; ASCII letters alike in both cases if `fold`.
  * @param {Journal} journal
  * @param {string} words
- * @param {boolean} fold
+ * @param {boolean} ignoreCase
  * @returns {Predicate}
  */
-function contains(journal, words, fold) {
+function contains(journal, words, ignoreCase) {
   const needle = new TextEncoder().encode(words);
-  const mark = MARK.charCodeAt(0);
+  const mark = SEPARATOR.charCodeAt(0);
   return (n) => {
     const bytes = journal.chunkOf(n)?.textBytes(n % CHUNK_ROWS);
     if (!bytes) return false;
     // Free words look at the sentence only, which ends at the first mark.
-    const end = fold ? bytes.indexOf(mark) : bytes.length;
+    const end = ignoreCase ? bytes.indexOf(mark) : bytes.length;
     for (let at = 0; at + needle.length <= end; at += 1) {
-      if (matchesAt(bytes, at, needle, fold)) return true;
+      if (matchesAt(bytes, at, needle, ignoreCase)) return true;
     }
     return false;
   };
@@ -236,12 +236,12 @@ function contains(journal, words, fold) {
  * @param {Uint8Array} bytes
  * @param {number} at
  * @param {Uint8Array} needle
- * @param {boolean} fold
+ * @param {boolean} ignoreCase
  */
-function matchesAt(bytes, at, needle, fold) {
+function matchesAt(bytes, at, needle, ignoreCase) {
   for (let i = 0; i < needle.length; i += 1) {
     let byte = bytes[at + i] ?? 0;
-    if (fold && byte >= 65 && byte <= 90) byte += 32;
+    if (ignoreCase && byte >= 65 && byte <= 90) byte += 32;
     if (byte !== needle[i]) return false;
   }
   return true;

@@ -2,47 +2,47 @@
 // before it hears its sockets: on a busy machine a page that draws whenever it can hears nothing.
 
 /** After a picture that took so long comes a rest as long; after one of twice that, four times. */
-const EASY_MS = 8;
-const REST_MAX_MS = 200;
-const BETWEEN_MS = 40;
+const CHEAP_FRAME_MS = 8;
+const DELAY_MAX_MS = 200;
+const ROUND_GAP_MS = 40;
 
 /**
- * @typedef {object} Wiring
+ * @typedef {object} Dependencies
  * @property {() => void} draw
- * @property {() => boolean} hurried the user waits for the picture: no rest
- * @property {(code: () => void) => void} frame calls back before the next frame is painted
- * @property {(code: () => void) => void} painted calls back after this frame is painted
- * @property {(code: () => void, ms: number) => void} later
+ * @property {() => boolean} isUrgent the user waits for the picture: no rest
+ * @property {(callback: () => void) => void} requestFrame Calls back before the next paint.
+ * @property {(callback: () => void) => void} afterPaint calls back after this frame is painted
+ * @property {(callback: () => void, ms: number) => void} setTimer
  * @property {() => number} now ms
  */
 
-export class Pace {
-  /** @param {Wiring} wiring */
-  constructor(wiring) {
-    this.wiring = wiring;
-    this.wanted = false;
-    this.restUntil = 0;
+export class FrameScheduler {
+  /** @param {Dependencies} deps */
+  constructor(deps) {
+    this.deps = deps;
+    this.scheduled = false;
+    this.notBefore = 0;
   }
 
   /** Something changed: draws soon, once for all that changes until then. */
-  want() {
-    if (this.wanted) return;
-    this.wanted = true;
-    const { frame, hurried, later, now } = this.wiring;
-    const rest = hurried() ? 0 : this.restUntil - now();
+  request() {
+    if (this.scheduled) return;
+    this.scheduled = true;
+    const { requestFrame, isUrgent, setTimer, now } = this.deps;
+    const delay = isUrgent() ? 0 : this.notBefore - now();
     const draw = () => this.#draw();
-    if (rest > 0) later(() => frame(draw), rest);
-    else frame(draw);
+    if (delay > 0) setTimer(() => requestFrame(draw), delay);
+    else requestFrame(draw);
   }
 
   #draw() {
-    const { draw, now, painted } = this.wiring;
-    this.wanted = false;
-    const begun = now();
+    const { draw, now, afterPaint } = this.deps;
+    this.scheduled = false;
+    const startedAt = now();
     draw();
-    painted(() => {
+    afterPaint(() => {
       const end = now();
-      this.restUntil = end + Math.min((end - begun) ** 2 / EASY_MS, REST_MAX_MS);
+      this.notBefore = end + Math.min((end - startedAt) ** 2 / CHEAP_FRAME_MS, DELAY_MAX_MS);
     });
   }
 }
@@ -50,23 +50,23 @@ export class Pace {
 /**
  * The wiring of a browser.
  * @param {() => void} draw
- * @param {() => boolean} hurried
+ * @param {() => boolean} isUrgent
  */
-export function paceOf(draw, hurried) {
+export function createScheduler(draw, isUrgent) {
   /** @type {(() => void)[]} */
   const waiting = [];
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = () => waiting.shift()?.();
-  return new Pace({
+  return new FrameScheduler({
     draw,
-    hurried,
-    frame: (code) => void requestAnimationFrame(code),
+    isUrgent,
+    requestFrame: (callback) => void requestAnimationFrame(callback),
     // A message that is posted in a frame comes after the frame is painted.
-    painted: (code) => {
-      waiting.push(code);
+    afterPaint: (callback) => {
+      waiting.push(callback);
       port2.postMessage(0);
     },
-    later: (code, ms) => void setTimeout(code, ms),
+    setTimer: (callback, ms) => void setTimeout(callback, ms),
     now: () => performance.now(),
   });
 }
@@ -80,26 +80,26 @@ export function paceOf(draw, hurried) {
  * @returns {(now: number, changes: number) => number} told how often something has changed, draws;
  *   in how many ms there is more to draw, -1: not before the next change
  */
-export function roundsOf(parts, draw) {
+export function createRoundRobin(parts, draw) {
   let next = 0;
-  let at = 0;
-  let begun = 0;
+  let lastDrawAt = 0;
+  let changesAtStart = 0;
   return (now, changes) => {
     draw(/** @type {T} */ (parts[next]));
-    const wait = at + BETWEEN_MS - now;
+    const wait = lastDrawAt + ROUND_GAP_MS - now;
     if (!next && wait > 0) return wait;
-    if (!next) begun = changes;
-    at = now;
+    if (!next) changesAtStart = changes;
+    lastDrawAt = now;
     next = (next + 1) % parts.length;
     // What changed meanwhile is not on the parts that were drawn before.
-    return next ? 0 : changes > begun ? BETWEEN_MS : -1;
+    return next ? 0 : changes > changesAtStart ? ROUND_GAP_MS : -1;
   };
 }
 
 /** Until something was painted; not for long, since a hidden page paints nothing. */
 export function painted() {
-  return new Promise((done) => {
-    requestAnimationFrame(() => setTimeout(done));
-    setTimeout(done, 100);
+  return new Promise((resolve) => {
+    requestAnimationFrame(() => setTimeout(resolve));
+    setTimeout(resolve, 100);
   });
 }

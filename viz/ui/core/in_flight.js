@@ -3,54 +3,56 @@
 import { clamp } from "./time.js";
 
 /** A receipt is looked for among this many later events. */
-const AHEAD = 400;
+const LOOKAHEAD_EVENTS = 400;
 /** What was sent longer ago and not received is no longer shown as under way. */
 const AGE_MAX_US = 1_000_000;
 
 /**
- * @typedef {object} Shown
+ * @typedef {object} InFlightMessage
  * @property {string} from
  * @property {string} to
  * @property {string} kind
  * @property {boolean} hb
  * @property {boolean} lost
- * @property {number} share of the way
+ * @property {number} progress of the way
  * @property {number} n the event to go to
  */
 
 /**
  * @param {import("./store.js").Store} store
- * @returns {Shown[]}
+ * @returns {InFlightMessage[]}
  */
-export function flightsOf(store) {
+export function messagesInFlight(store) {
   const { model, journal, payloads, cursorAt, cursorEnd } = store;
-  const open = [...model.flight.values()].filter((one) => cursorAt - one.at < AGE_MAX_US);
-  /** @type {Shown[]} */
-  const shown = [];
-  const here = store.selected >= 0 ? payloads.peek(store.selected) : undefined;
-  if (here && (here.type === "msg.recv" || here.type === "msg.drop")) {
-    const lost = here.type === "msg.drop";
-    shown.push({ from: String(here.d?.["from"]), to: String(here.d?.["to"] ?? here.node), lost,
-      kind: String(here.d?.["kind"] ?? "message"), hb: here.d?.["hb"] === true,
-      share: lost ? 0.5 : 1, n: here.n });
+  const pending = [...model.inFlight.values()].filter((sent) => cursorAt - sent.at < AGE_MAX_US);
+  /** @type {InFlightMessage[]} */
+  const messages = [];
+  const current = store.selected >= 0 ? payloads.peek(store.selected) : undefined;
+  if (current && (current.type === "msg.recv" || current.type === "msg.drop")) {
+    const lost = current.type === "msg.drop";
+    messages.push({ from: String(current.d?.["from"]),
+      to: String(current.d?.["to"] ?? current.node), lost,
+      kind: String(current.d?.["kind"] ?? "message"), hb: current.d?.["hb"] === true,
+      progress: lost ? 0.5 : 1, n: current.n });
   }
-  if (open.length === 0) return shown;
+  if (pending.length === 0) return messages;
   /** @type {Map<string, import("./types.js").ClusterEvent>} */
   const ends = new Map();
-  const stop = Math.min(store.paused?.n ?? journal.end, cursorEnd + AHEAD, journal.end);
+  const stop = Math.min(store.paused?.n ?? journal.end, cursorEnd + LOOKAHEAD_EVENTS, journal.end);
   for (let n = cursorEnd; n < stop; n += 1) {
     const event = payloads.peek(n);
     if (event?.type !== "msg.recv" && event?.type !== "msg.drop") continue;
     const id = String(event.d?.["id"]);
     if (!ends.has(id)) ends.set(id, event);
   }
-  for (const one of open) {
-    const end = ends.get(one.id);
-    const way = end ? Math.max(end.at - one.at, 1) : 2 * Math.max(cursorAt - one.at, 1);
-    const gone = clamp((cursorAt - one.at) / way, 0.04, 0.96);
+  for (const sent of pending) {
+    const end = ends.get(sent.id);
+    const duration = end ? Math.max(end.at - sent.at, 1) : 2 * Math.max(cursorAt - sent.at, 1);
+    const progress = clamp((cursorAt - sent.at) / duration, 0.04, 0.96);
     const lost = end?.type === "msg.drop";
-    shown.push({ from: one.from, to: one.to, kind: one.kind, hb: one.hb, lost: lost && gone > 0.5,
-      share: gone, n: one.n });
+    messages.push({ from: sent.from, to: sent.to, kind: sent.kind, hb: sent.hb, lost: lost &&
+      progress > 0.5,
+      progress: progress, n: sent.n });
   }
-  return shown;
+  return messages;
 }

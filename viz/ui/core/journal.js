@@ -2,7 +2,7 @@
 // chunks by ordinal. Whole events are kept only for what was seen last (payloads.js).
 
 import {
-  FOLD, GAP, indexOf, INFERRED, keysOf, kindOf, LATE, LEVELS, notabilityOf, PRESENT, REPEATED,
+  FOLD, GAP, indexOf, INFERRED, keysOf, kindOf, LATE, LEVELS, notableFlags, PRESENT, REPEATED,
   ROUTINE,
 } from "./schema.js";
 import { clamp } from "./time.js";
@@ -11,33 +11,33 @@ export const CHUNK_ROWS = 8192;
 /** At this many chunks (a million events) the oldest chunk is dropped for a new one. */
 export const CHUNKS_MAX = 123;
 const NAMES_MAX = 4096;
-const SENTENCE_MAX = 400;
+const TEXT_MAX = 400;
 const KEYS_BYTES_MAX = 2048;
 /** Ends the sentence and each key in the text of a row. */
-export const MARK = "\u001f";
+export const SEPARATOR = "\u001f";
 
 /** Small numbers for repeated strings. When it is full, new names share the last number. */
-export class Names {
+export class StringTable {
   constructor() {
     /** @type {Map<string, number>} */
-    this.numbers = new Map();
+    this.ids = new Map();
     /** @type {string[]} */
     this.list = [];
   }
 
   /** @param {string} name */
-  number(name) {
-    const known = this.numbers.get(name);
-    if (known !== undefined) return known;
+  intern(name) {
+    const existing = this.ids.get(name);
+    if (existing !== undefined) return existing;
     if (this.list.length === NAMES_MAX) return NAMES_MAX - 1;
-    this.numbers.set(name, this.list.length);
+    this.ids.set(name, this.list.length);
     this.list.push(name.slice(0, 256));
     return this.list.length - 1;
   }
 
-  /** @param {number} number */
-  at(number) {
-    return this.list[number] ?? "";
+  /** @param {number} id */
+  at(id) {
+    return this.list[id] ?? "";
   }
 }
 
@@ -51,7 +51,7 @@ class Chunk {
     this.node = new Uint16Array(CHUNK_ROWS);
     this.type = new Uint16Array(CHUNK_ROWS);
     this.module = new Uint16Array(CHUNK_ROWS);
-    this.place = new Uint16Array(CHUNK_ROWS);
+    this.location = new Uint16Array(CHUNK_ROWS);
     this.message = new Uint16Array(CHUNK_ROWS);
     this.term = new Uint32Array(CHUNK_ROWS);
     this.index = new Uint32Array(CHUNK_ROWS);
@@ -72,10 +72,10 @@ class Chunk {
    * @param {string} text
    */
   setText(slot, text) {
-    const need = this.textUsed + text.length * 3;
-    if (need > this.text.length) {
+    const needed = this.textUsed + text.length * 3;
+    if (needed > this.text.length) {
       // Little is left over: a page has a hundred chunks, of which one still grows.
-      const larger = new Uint8Array(need * 1.2);
+      const larger = new Uint8Array(needed * 1.2);
       larger.set(this.text.subarray(0, this.textUsed));
       this.text = larger;
     }
@@ -139,18 +139,18 @@ function digestOf(text) {
 
 export class Journal {
   constructor() {
-    this.nodes = new Names();
-    this.types = new Names();
-    this.modules = new Names();
-    this.lives = new Names();  // incarnations: some are seconds since 1970
-    this.places = new Names();
-    this.messages = new Names();
+    this.nodes = new StringTable();
+    this.types = new StringTable();
+    this.modules = new StringTable();
+    this.incarnations = new StringTable();  // incarnations: some are seconds since 1970
+    this.locations = new StringTable();
+    this.messages = new StringTable();
     /** @type {Map<number, Chunk>} */
     this.chunks = new Map();
     /** @type {Map<number, import("./types.js").Fold>} */
     this.folds = new Map();
     /** Rows that stand for several events, by the first. */
-    this.repeated = /** @type {Map<number, import("./repeats.js").Repeated>} */ (new Map());
+    this.repeated = /** @type {Map<number, import("./repeats.js").RepeatGroup>} */ (new Map());
     /** The lowest ordinal that is held, and one more than the highest. */
     this.first = 0;
     this.end = 0;
@@ -228,11 +228,11 @@ export class Journal {
     let at = n + step;
     while (at >= this.first && at < this.end) {
       // Within a chunk only its flags are looked at; where nothing is held, all of it is passed.
-      const held = this.chunkOf(at)?.flags;
+      const chunkFlags = this.chunkOf(at)?.flags;
       const start = at - this.#slot(at);
       const stop = step > 0 ? start + CHUNK_ROWS : start - 1;
-      for (; held && at !== stop; at += step) {
-        const found = held[at - start] ?? 0;
+      for (; chunkFlags && at !== stop; at += step) {
+        const found = chunkFlags[at - start] ?? 0;
         if ((found & (PRESENT | FOLD)) === PRESENT && found & flags) return at;
       }
       at = stop;
@@ -261,29 +261,29 @@ export class Journal {
     chunk.flags[slot] =
       PRESENT | (routine ? ROUTINE : 0) | (event.late ? LATE : 0) |
       (row === event.n ? 0 : REPEATED) |
-      (event.inferred ? INFERRED : 0) | (gap ? GAP : 0) | notabilityOf(event);
+      (event.inferred ? INFERRED : 0) | (gap ? GAP : 0) | notableFlags(event);
     chunk.level[slot] = Math.max(LEVELS.indexOf(event.lvl ?? "info"), 0);
-    chunk.node[slot] = this.nodes.number(String(event.node ?? ""));
-    chunk.type[slot] = this.types.number(type);
-    chunk.module[slot] = this.modules.number(String(event.mod ?? ""));
-    chunk.place[slot] = this.places.number(String(event.loc ?? ""));
-    chunk.message[slot] = this.messages.number(String(event.d?.["kind"] ?? ""));
+    chunk.node[slot] = this.nodes.intern(String(event.node ?? ""));
+    chunk.type[slot] = this.types.intern(type);
+    chunk.module[slot] = this.modules.intern(String(event.mod ?? ""));
+    chunk.location[slot] = this.locations.intern(String(event.loc ?? ""));
+    chunk.message[slot] = this.messages.intern(String(event.d?.["kind"] ?? ""));
     chunk.term[slot] = unsigned32(event.term);
     chunk.index[slot] = unsigned32(indexOf(event));
     chunk.time[slot] = event.at;
-    chunk.inc[slot] = this.lives.number(String(event.inc ?? 0));
+    chunk.inc[slot] = this.incarnations.intern(String(event.inc ?? 0));
     chunk.seq[slot] = unsigned32(event.seq);
     chunk.cause[slot] = causeDistance(event);
     chunk.mid[slot] = digestOf(event.d?.["id"] ?? "");
-    chunk.setText(slot, searchable(event));
+    chunk.setText(slot, searchableText(event));
     this.count += 1;
     if (routine) this.routine += 1;
-    this.#widen(event.n);
+    this.#extendRange(event.n);
     return true;
   }
 
   /** @param {number} n */
-  #widen(n) {
+  #extendRange(n) {
     if (this.end === 0 || n < this.first) this.first = n;
     this.end = Math.max(this.end, n + 1);
   }
@@ -298,10 +298,10 @@ export class Journal {
     const slot = this.#slot(fold.from);
     if ((chunk.flags[slot] ?? 0) & PRESENT) return;
     chunk.flags[slot] = PRESENT | FOLD;
-    chunk.type[slot] = this.types.number("fold");
+    chunk.type[slot] = this.types.intern("fold");
     chunk.time[slot] = NaN;
     this.folds.set(fold.from, fold);
-    this.#widen(fold.from);
+    this.#extendRange(fold.from);
     this.end = Math.max(this.end, fold.to);
   }
 
@@ -350,7 +350,7 @@ export class Journal {
     const flags = chunk?.flags[slot] ?? 0;
     if (!chunk || !(flags & PRESENT)) return null;
     const type = this.types.at(chunk.type[slot] ?? 0);
-    const words = decoder.decode(chunk.textBytes(slot));
+    const text = decoder.decode(chunk.textBytes(slot));
     return {
       n,
       flags,
@@ -359,10 +359,10 @@ export class Journal {
       node: flags & FOLD ? "" : this.nodes.at(chunk.node[slot] ?? 0),
       level: LEVELS[chunk.level[slot] ?? 0] ?? "info",
       mid: chunk.mid[slot] ?? 0,
-      place: this.places.at(chunk.place[slot] ?? 0),
+      location: this.locations.at(chunk.location[slot] ?? 0),
       term: chunk.term[slot] ?? 0,
       time: chunk.time[slot] ?? NaN,
-      text: words.slice(0, Math.max(words.indexOf(MARK), 0)),
+      text: text.slice(0, Math.max(text.indexOf(SEPARATOR), 0)),
     };
   }
 }
@@ -370,12 +370,12 @@ export class Journal {
 /** @typedef {NonNullable<ReturnType<Journal["row"]>>} Row */
 
 /** @param {import("./types.js").ClusterEvent} event */
-function searchable(event) {
-  const sentence = String(event.text ?? event.type ?? "").slice(0, SENTENCE_MAX);
+function searchableText(event) {
+  const text = String(event.text ?? event.type ?? "").slice(0, TEXT_MAX);
   let keys = "";
   for (const key of keysOf(event)) {
     if (keys.length + key.length > KEYS_BYTES_MAX) break;
-    keys += key.replaceAll(MARK, "") + MARK;
+    keys += key.replaceAll(SEPARATOR, "") + SEPARATOR;
   }
-  return sentence.replaceAll(MARK, "") + MARK + keys;
+  return text.replaceAll(SEPARATOR, "") + SEPARATOR + keys;
 }

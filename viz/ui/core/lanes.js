@@ -1,13 +1,13 @@
 // What the space–time diagram shows of a stretch of time: bars, arrows, dots and faults. Pure: from
 // the events and the model at the stretch's beginning.
 
-import { faultWords, isReply, ROUTINE } from "./schema.js";
+import { describeFault, isReply, ROUTINE } from "./schema.js";
 
 /** Arrows of one picture; beyond it heartbeats are folded. */
 const ARROWS_MAX = 3000;
 const EVENTS_MAX = 12_000;
 /** A message may have been sent this many events before the stretch begins. */
-const BEFORE = 300;
+const MARGIN_EVENTS = 300;
 
 /**
  * @typedef {object} Arrow a message; ordinals, µs and lanes of both ends
@@ -19,16 +19,16 @@ const BEFORE = 300;
  * @property {number} to
  * @property {string} kind
  * @property {boolean} lost
- * @property {boolean} answer
+ * @property {boolean} reply
  * @property {boolean} routine
  */
 /** Where something ends or goes wrong. */
 const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
 
-/** @typedef {{from: number, to: number, fromN: number, toN: number}} Stretch µs and ordinals */
-/** @typedef {Stretch & {lane: number, term: number, role: string, alive: boolean}} Bar */
+/** @typedef {{from: number, to: number, fromN: number, toN: number}} Interval µs and ordinals */
+/** @typedef {Interval & {lane: number, term: number, role: string, alive: boolean}} Bar */
 /** @typedef {{lane: number, at: number, n: number, label: string, bad: boolean}} Dot */
-/** @typedef {Stretch & {id: string, text: string}} Band */
+/** @typedef {Interval & {id: string, text: string}} Band */
 /**
  * @typedef {object} Scene
  * @property {Arrow[]} arrows
@@ -37,7 +37,7 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  * @property {Band[]} faults
  * @property {number} first
  * @property {number} last one more than the last ordinal
- * @property {number} folded heartbeats that are left out
+ * @property {number} hiddenHeartbeats heartbeats that are left out
  * @property {number} missing an ordinal whose event is to be fetched; -1: none
  */
 
@@ -48,31 +48,32 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  * @param {string[]} names
  * @returns {Scene}
  */
-export function collect(store, from, to, names) {
+export function buildScene(store, from, to, names) {
   const { journal, payloads } = store;
   const end = store.paused ? Math.min(store.paused.n, journal.end) : journal.end;
   const first = Math.max(journal.atTime(from), journal.first);
   const last = Math.min(journal.atTime(to) + 1, end, first + EVENTS_MAX);
-  const lanes = new Map(names.map((name, at) => [name, at]));
+  const lanes = new Map(names.map((name, i) => [name, i]));
   /** @type {Scene} */
-  const scene = { arrows: [], bars: [], dots: [], faults: [], first, last, folded: 0, missing: -1 };
-  const build = new Builder(scene, lanes, from, to);
+  const scene = { arrows: [], bars: [], dots: [], faults: [], first, last, hiddenHeartbeats: 0,
+    missing: -1 };
+  const builder = new SceneBuilder(scene, lanes, from, to);
   const before = store.replay.at(first, journal, payloads, 1);
   if (typeof before === "number") scene.missing = before;
-  else build.begin(before, first);
-  const crowded = last - first > ARROWS_MAX * 2;
-  const stop = Math.min(last + BEFORE, end);
-  for (let n = Math.max(first - BEFORE, journal.first); n < stop; n += 1) {
+  else builder.begin(before, first);
+  const dense = last - first > ARROWS_MAX * 2;
+  const stop = Math.min(last + MARGIN_EVENTS, end);
+  for (let n = Math.max(first - MARGIN_EVENTS, journal.first); n < stop; n += 1) {
     const routine = (journal.flags(n) & ROUTINE) !== 0;
-    if (crowded && routine) {
-      scene.folded += 1;
+    if (dense && routine) {
+      scene.hiddenHeartbeats += 1;
       continue;
     }
     const event = payloads.peek(n);
-    if (event) build.take(event, routine, n >= first && n < last);
-    else if (n >= first && scene.missing < 0 && wanted(store, n)) scene.missing = n;
+    if (event) builder.addEvent(event, routine, n >= first && n < last);
+    else if (n >= first && scene.missing < 0 && canFetch(store, n)) scene.missing = n;
   }
-  build.finish(Math.min(to, journal.timeAt(end - 1)), last);
+  builder.finish(Math.min(to, journal.timeAt(end - 1)), last);
   return scene;
 }
 
@@ -80,11 +81,11 @@ export function collect(store, from, to, names) {
  * @param {import("./store.js").Store} store
  * @param {number} n
  */
-function wanted({ journal, payloads }, n) {
-  return journal.has(n) && !payloads.isLost(n);
+function canFetch({ journal, payloads }, n) {
+  return journal.has(n) && !payloads.isUnavailable(n);
 }
 
-class Builder {
+class SceneBuilder {
   /**
    * @param {Scene} scene
    * @param {Map<string, number>} lanes
@@ -111,7 +112,7 @@ class Builder {
   begin(model, first) {
     for (const [name, lane] of this.lanes) {
       const node = model.nodes.get(name);
-      if (node) this.#bar(lane, this.from, first, node.term, node.role,
+      if (node) this.#startBar(lane, this.from, first, node.term, node.role,
         node.aliveAt(this.from) === "up");
     }
     for (const fault of model.faults.values()) {
@@ -128,7 +129,7 @@ class Builder {
    * @param {string} role
    * @param {boolean} alive
    */
-  #bar(lane, at, n, term, role, alive) {
+  #startBar(lane, at, n, term, role, alive) {
     const open = this.bars.get(lane);
     if (open && open.term === term && open.role === role && open.alive === alive) return;
     if (open) {
@@ -143,18 +144,18 @@ class Builder {
    * @param {boolean} routine
    * @param {boolean} inside
    */
-  take(event, routine, inside) {
+  addEvent(event, routine, inside) {
     const type = String(event.type);
     const d = event.d ?? {};
-    if (type.startsWith("msg.")) this.#message(event, type, d, routine, inside);
+    if (type.startsWith("msg.")) this.#addMessage(event, type, d, routine, inside);
     if (!inside) return;
     const lane = this.lanes.get(String(event.node));
-    if (type.startsWith("fault.")) this.#fault(event, type, d);
+    if (type.startsWith("fault.")) this.#addFault(event, type, d);
     if (lane === undefined) return;
     const bar = this.bars.get(lane);
     const role = type === "role.change" ? String(d["to"]) :
       type === "node.start" ? "follower" : bar?.role ?? "unknown";
-    this.#bar(lane, event.at, event.n, Math.max(event.term ?? 0, bar?.term ?? 0), role,
+    this.#startBar(lane, event.at, event.n, Math.max(event.term ?? 0, bar?.term ?? 0), role,
       type !== "node.stop");
     const label = labelOf(event, type, d);
     if (label === null) return;
@@ -169,13 +170,13 @@ class Builder {
    * @param {boolean} routine
    * @param {boolean} inside
    */
-  #message(event, type, d, routine, inside) {
+  #addMessage(event, type, d, routine, inside) {
     const id = String(d["id"] ?? "");
     if (type === "msg.send") {
       const [from, to] = [this.lanes.get(String(event.node)), this.lanes.get(String(d["to"]))];
       if (from === undefined || to === undefined) return;
       this.sent.set(id, { sent: event.n, end: -1, sentAt: event.at, endAt: event.at, from, to,
-        kind: String(d["kind"]), lost: false, answer: isReply(String(d["kind"])), routine });
+        kind: String(d["kind"]), lost: false, reply: isReply(String(d["kind"])), routine });
       return;
     }
     const arrow = this.sent.get(id);
@@ -191,7 +192,7 @@ class Builder {
    * @param {string} type
    * @param {Record<string, any>} d
    */
-  #fault(event, type, d) {
+  #addFault(event, type, d) {
     const id = String(d["id"] ?? "");
     const open = this.bands.get(id);
     // The node tells of it, and who made it, too.
@@ -200,7 +201,7 @@ class Builder {
     if (open) this.scene.faults.push(open);
     this.bands.delete(id);
     if (type !== "fault.begin") return;
-    this.bands.set(id, { id, text: faultWords(event),
+    this.bands.set(id, { id, text: describeFault(event),
       from: event.at, to: this.to, fromN: event.n, toN: this.scene.last });
   }
 
@@ -245,7 +246,7 @@ function labelOf(event, type, d) {
  * @param {boolean} steps
  * @returns {(us: number, n: number) => number}
  */
-export function axisOf(scene, from, to, left, right, steps) {
+export function createAxis(scene, from, to, left, right, steps) {
   const width = right - left;
   if (!steps) return (us) => left + ((us - from) / (to - from)) * width;
   const count = Math.max(scene.last - scene.first, 1);

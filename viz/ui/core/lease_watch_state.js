@@ -1,28 +1,29 @@
 // What is told of keys besides the log: signs of life of those who hold leases, and what those who
 // watch were told. By the event that tells it, as one event is taken many times.
 
-import { whole, words } from "./schema.js";
+import { asNumber, asString } from "./schema.js";
 
 /** Of more, those that came first are forgotten. */
-const NOTES_MAX = 5000;
+const RECORDS_MAX = 5000;
 
-/** @typedef {{key: string, rev: number}} Told */
+/** @typedef {{key: string, rev: number}} WatchEvent */
 
-export class KeyNotes {
+export class LeaseWatchState {
   constructor() {
     /** @type {Map<number, {at: number, lease: number}>} */
-    this.signs = new Map();
-    /** @type {Map<number, {at: number, node: string, told: Told[]}>} */
-    this.tellings = new Map();
+    this.keepAlives = new Map();
+    /** @type {Map<number, {at: number, node: string, events: WatchEvent[]}>} */
+    this.deliveries = new Map();
   }
 
   /** @param {import("./types.js").ClusterEvent} event */
-  take({ n, at, node, type, d = {} }) {
+  apply({ n, at, node, type, d = {} }) {
     if (type === "client.req" && d["kind"] === "keepalive") {
-      keep(this.signs, n, { at, lease: whole(d["lease"]) });
+      putBounded(this.keepAlives, n, { at, lease: asNumber(d["lease"]) });
     } else if (type === "client.resp" && Array.isArray(d["watch_events"])) {
-      const told = d["watch_events"].map((one) => ({ key: words(one?.key), rev: whole(one?.rev) }));
-      keep(this.tellings, n, { at, node: String(node), told });
+      const events = d["watch_events"].map((item) =>
+        ({ key: asString(item?.key), rev: asNumber(item?.rev) }));
+      putBounded(this.deliveries, n, { at, node: String(node), events });
     }
   }
 
@@ -32,10 +33,10 @@ export class KeyNotes {
    * @param {number} end
    * @returns µs; 0 when none was told of
    */
-  lastSign(lease, end) {
+  lastKeepAlive(lease, end) {
     let last = 0;
-    for (const [n, sign] of this.signs) {
-      if (n < end && sign.lease === lease) last = Math.max(last, sign.at);
+    for (const [n, keepAlive] of this.keepAlives) {
+      if (n < end && keepAlive.lease === lease) last = Math.max(last, keepAlive.at);
     }
     return last;
   }
@@ -46,9 +47,10 @@ export class KeyNotes {
    * @param {number} rev
    * @param {number} end
    */
-  toldOf(key, rev, end) {
-    return [...this.tellings].filter(([n, { told }]) =>
-      n < end && told.some((one) => one.key === key && one.rev === rev)).map(([, one]) => one.node);
+  notifyingNodes(key, rev, end) {
+    return [...this.deliveries].filter(([n, { events }]) =>
+      n < end && events.some((item) => item.key === key && item.rev === rev))
+      .map(([, item]) => item.node);
   }
 }
 
@@ -58,7 +60,7 @@ export class KeyNotes {
  * @param {number} n
  * @param {T} value
  */
-function keep(map, n, value) {
+function putBounded(map, n, value) {
   map.set(n, value);
-  if (map.size > NOTES_MAX) map.delete(map.keys().next().value ?? 0);
+  if (map.size > RECORDS_MAX) map.delete(map.keys().next().value ?? 0);
 }

@@ -1,17 +1,17 @@
 // Files that people drop or choose. vizor reads them, whatever program wrote them, and answers with
 // their story and their events. Without a vizor the page still opens events as graftd writes them.
 
-import { visible } from "./sanitize.js";
+import { sanitize } from "./sanitize.js";
 
 const HEAD_BYTES = 4096;
 const FILES_MAX = 64;
 
-/** @typedef {import("./timeline.js").Story} Story */
+/** @typedef {import("./timeline.js").Timeline} Timeline */
 /**
- * @typedef {object} Opened
+ * @typedef {object} OpenedLogs
  * @property {string} name what it is called in the top line
  * @property {string} text events, one a line
- * @property {Partial<Story>|null} story null: nobody could tell it
+ * @property {Partial<Timeline>|null} timeline null: nobody could tell it
  * @property {number} lines
  * @property {boolean} inferred read out of text for people
  * @property {string[]} summary what vizor says of the files: what it read, and what it could not
@@ -32,7 +32,7 @@ function isEvent(line) {
 }
 
 /** @param {File} file */
-async function holdsEvents(file) {
+async function containsEvents(file) {
   const [line = ""] = (await file.slice(0, HEAD_BYTES).text()).trimStart().split("\n");
   // A longer line than what was looked at is cut: it has its kind at the beginning.
   return isEvent(line) || (line.length >= HEAD_BYTES - 4 && /^\{"v":\d+,"run":/.test(line));
@@ -40,49 +40,53 @@ async function holdsEvents(file) {
 
 /**
  * @param {File[]} files
- * @returns {Promise<Opened>} rejects with a sentence
+ * @returns {Promise<OpenedLogs>} rejects with a sentence
  */
 export async function openLogs(files) {
   if (files.length > FILES_MAX) throw new Error(`too many files (${files.length}): ` +
     `open at most ${FILES_MAX} at a time`);
   const [first] = files;
-  const own = files.length === 1 && first && await holdsEvents(first) ? first : null;
+  const eventFile = files.length === 1 && first && await containsEvents(first) ? first : null;
   try {
-    const told = await explained(files);
-    return own ? { ...told, text: await own.text(), name: own.name, inferred: false } : told;
+    const result = await analyzeOnServer(files);
+    return eventFile
+      ? { ...result, text: await eventFile.text(), name: eventFile.name, inferred: false }
+      : result;
   } catch (error) {
-    if (!own) throw error;
-    const text = await own.text();
-    return { name: own.name, text, story: null, lines: 0, inferred: false, summary: [],
+    if (!eventFile) throw error;
+    const text = await eventFile.text();
+    return { name: eventFile.name, text, timeline: null, lines: 0, inferred: false, summary: [],
       checks: [] };
   }
 }
 
 /**
  * @param {File[]} files
- * @returns {Promise<Opened>}
+ * @returns {Promise<OpenedLogs>}
  */
-async function explained(files) {
+async function analyzeOnServer(files) {
   const form = new FormData();
   for (const file of files) form.append("file", file, file.name);
-  const answer = await fetch("api/explain", { method: "POST", body: form }).catch(() => {
+  const response = await fetch("api/explain", { method: "POST", body: form }).catch(() => {
     throw new Error("cannot analyze these logs: vizor is not responding");
   });
-  const text = await answer.text();
-  const cut = text.indexOf("\n");
-  const told = parsed(cut < 0 ? text : text.slice(0, cut));
-  if (!answer.ok || !told?.story) {
-    throw new Error(told?.error?.message ?? `vizor returned HTTP ${answer.status} for these files`);
+  const text = await response.text();
+  const newline = text.indexOf("\n");
+  const result = tryParseJson(newline < 0 ? text : text.slice(0, newline));
+  if (!response.ok || !result?.story) {
+    throw new Error(result?.error?.message ??
+      `vizor returned HTTP ${response.status} for these files`);
   }
-  const { source, story, lines = 0, left_out: left = 0, summary = "", checks = [] } = told;
-  const more = left > 0 ? [`The views are incomplete: ${left} events are omitted.`] : [];
-  return { name: visible(source || files.map((file) => file.name).join(", "), 80), story, lines,
-    text: cut < 0 ? "" : text.slice(cut + 1), inferred: true, checks,
-    summary: String(summary).split("\n").filter(Boolean).concat(more) };
+  const { source, story: timeline, lines = 0, left_out: omitted = 0, summary = "",
+    checks = [] } = result;
+  const warnings = omitted > 0 ? [`The views are incomplete: ${omitted} events are omitted.`] : [];
+  return { name: sanitize(source || files.map((file) => file.name).join(", "), 80), timeline, lines,
+    text: newline < 0 ? "" : text.slice(newline + 1), inferred: true, checks,
+    summary: String(summary).split("\n").filter(Boolean).concat(warnings) };
 }
 
 /** @param {string} text */
-function parsed(text) {
+function tryParseJson(text) {
   try {
     return JSON.parse(text);
   } catch {

@@ -4,25 +4,25 @@ import { byId, el } from "./dom.js";
 
 /** @type {HTMLElement|null} */
 let button = null;
-let leaves = false;
+let reloading = false;
 
-function leave() {
-  if (!leaves) location.reload();
-  leaves = true;
+function reloadOnce() {
+  if (!reloading) location.reload();
+  reloading = true;
 }
 
 async function logOut() {
-  const answer = await fetch("logout", { method: "POST" }).catch(() => null);
-  if (answer?.ok) leave();
+  const response = await fetch("logout", { method: "POST" }).catch(() => null);
+  if (response?.ok) reloadOnce();
 }
 
 /** A WebSocket does not tell why it was refused. */
-async function leaveIfRefused() {
-  const answer = await fetch("./", { method: "HEAD", cache: "no-store" }).catch(() => null);
-  if (answer?.status === 401) leave();
+async function reloadIfUnauthorized() {
+  const response = await fetch("./", { method: "HEAD", cache: "no-store" }).catch(() => null);
+  if (response?.status === 401) reloadOnce();
 }
 
-/** @type {import("./net.js").Hearer} */
+/** @type {import("./net.js").Listener} */
 export const login = {
   receive(message) {
     if (button || message.type !== "welcome" || !message.logout) return;
@@ -31,6 +31,6 @@ export const login = {
     byId("theme").before(button);
   },
   setPhase(phase) {
-    if (button && phase.name === "lost") void leaveIfRefused();
+    if (button && phase.name === "lost") void reloadIfUnauthorized();
   },
 };

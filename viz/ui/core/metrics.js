@@ -4,24 +4,24 @@
 import { clamp } from "./time.js";
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
-/** @typedef {{from: number, to: number, bins: Bin[], total: Totals}} Figures */
+/** @typedef {{from: number, to: number, bins: Bin[], total: Totals}} Metrics */
 /**
  * @typedef {object} Bin one of the stretches that the time is cut into
  * @property {number} events
  * @property {number} ok answers to clients
  * @property {number} other
- * @property {number[]} answer µs each
- * @property {number[]} disk
- * @property {number[]} travel
+ * @property {number[]} requestUs µs each
+ * @property {number[]} diskUs
+ * @property {number[]} networkUs
  * @property {Map<string, number>} commits of each node, at its end
  */
 /**
  * @typedef {object} Totals
  * @property {number} ok
  * @property {number} other
- * @property {number[]} answer
- * @property {number[]} disk
- * @property {number[]} travel
+ * @property {number[]} requestUs
+ * @property {number[]} diskUs
+ * @property {number[]} networkUs
  * @property {number} elections
  * @property {number} lost
  */
@@ -33,29 +33,31 @@ const SAMPLES_MAX = 200_000;
  * @param {Iterable<ClusterEvent>} events in order
  * @param {number} from µs
  * @param {number} to µs
- * @returns {Figures}
+ * @returns {Metrics}
  */
-export function figuresOf(events, from, to) {
+export function computeMetrics(events, from, to) {
   const bins = Array.from({ length: BINS }, emptyBin);
   /** @type {Totals} */
-  const total = { ok: 0, other: 0, answer: [], disk: [], travel: [], elections: 0, lost: 0 };
+  const total = { ok: 0, other: 0, requestUs: [], diskUs: [], networkUs: [], elections: 0,
+    lost: 0 };
   /** @type {Map<string, number>} */
   const sent = new Map();
-  let left = SAMPLES_MAX;
+  let remaining = SAMPLES_MAX;
   for (const event of events) {
-    left -= 1;
-    const at = Math.floor(((event.at - from) / Math.max(to - from, 1)) * BINS);
-    const bin = bins[clamp(at, 0, BINS - 1)];
-    if (!bin || left < 0) break;
+    remaining -= 1;
+    const index = Math.floor(((event.at - from) / Math.max(to - from, 1)) * BINS);
+    const bin = bins[clamp(index, 0, BINS - 1)];
+    if (!bin || remaining < 0) break;
     bin.events += 1;
-    count(event, bin, total, sent);
+    addEvent(event, bin, total, sent);
   }
   return { from, to, bins, total };
 }
 
 /** @returns {Bin} */
 function emptyBin() {
-  return { events: 0, ok: 0, other: 0, answer: [], disk: [], travel: [], commits: new Map() };
+  return { events: 0, ok: 0, other: 0, requestUs: [], diskUs: [], networkUs: [],
+    commits: new Map() };
 }
 
 /**
@@ -64,7 +66,7 @@ function emptyBin() {
  * @param {Totals} total
  * @param {Map<string, number>} sent
  */
-function count(event, bin, total, sent) {
+function addEvent(event, bin, total, sent) {
   const d = event.d ?? {};
   const us = Number(d["us"]);
   switch (event.type) {
@@ -72,11 +74,11 @@ function count(event, bin, total, sent) {
       const ok = d["status"] === "ok" || d["status"] === "missing";
       bin[ok ? "ok" : "other"] += 1;
       total[ok ? "ok" : "other"] += 1;
-      if (us >= 0) push(bin.answer, total.answer, us);
+      if (us >= 0) pushBoth(bin.requestUs, total.requestUs, us);
       return;
     }
     case "hs.persist": case "log.persist":
-      if (us > 0) push(bin.disk, total.disk, us);
+      if (us > 0) pushBoth(bin.diskUs, total.diskUs, us);
       return;
     case "msg.send":
       sent.set(String(d["id"]), event.at);
@@ -84,7 +86,7 @@ function count(event, bin, total, sent) {
     case "msg.recv": {
       const at = sent.get(String(d["id"]));
       sent.delete(String(d["id"]));
-      if (at !== undefined) push(bin.travel, total.travel, Math.max(event.at - at, 0));
+      if (at !== undefined) pushBoth(bin.networkUs, total.networkUs, Math.max(event.at - at, 0));
       return;
     }
     case "msg.drop":
@@ -103,20 +105,20 @@ function count(event, bin, total, sent) {
  * @param {number[]} b
  * @param {number} value
  */
-function push(a, b, value) {
+function pushBoth(a, b, value) {
   a.push(value);
   b.push(value);
 }
 
 /**
  * @param {number[]} values
- * @param {number} share
+ * @param {number} fraction
  * @returns {number} NaN without values
  */
-export function quantile(values, share) {
+export function quantile(values, fraction) {
   if (values.length === 0) return NaN;
   const sorted = [...values].sort((a, b) => a - b);
-  return sorted[Math.min(Math.floor(sorted.length * share), sorted.length - 1)] ?? NaN;
+  return sorted[Math.min(Math.floor(sorted.length * fraction), sorted.length - 1)] ?? NaN;
 }
 
 /**
@@ -125,17 +127,17 @@ export function quantile(values, share) {
  */
 export function commitLags(bins) {
   /** @type {Map<string, number>} */
-  const known = new Map();
+  const commits = new Map();
   return bins.map((bin) => {
-    for (const [name, to] of bin.commits) known.set(name, Math.max(to, known.get(name) ?? 0));
-    return known.size === 0 ? NaN : Math.max(...known.values()) - Math.min(...known.values());
+    for (const [name, to] of bin.commits) commits.set(name, Math.max(to, commits.get(name) ?? 0));
+    return commits.size === 0 ? NaN : Math.max(...commits.values()) - Math.min(...commits.values());
   });
 }
 
 // ---- the whole record ----
 
 /**
- * @typedef {object} Density as /api/histogram?all tells it
+ * @typedef {object} Histogram as /api/histogram?all tells it
  * @property {number} begin_us
  * @property {number} width_us
  * @property {Record<string, number>[]} bins how many events of each type
@@ -143,23 +145,23 @@ export function commitLags(bins) {
  */
 
 /**
- * @param {Density} density
+ * @param {Histogram} density
  * @returns {[number, number][]} the middle of each bin, µs, and how many events it has
  */
-export function barsOf({ begin_us, width_us, bins }) {
-  return bins.map((types, at) => [begin_us + (at + 0.5) * width_us,
+export function histogramBars({ begin_us, width_us, bins }) {
+  return bins.map((types, i) => [begin_us + (i + 0.5) * width_us,
     Object.values(types).reduce((sum, count) => sum + count, 0)]);
 }
 
 /**
  * The ordinal at a time: within a bin, events are taken as evenly spread.
- * @param {Density} density
+ * @param {Histogram} density
  * @param {number} us
  * @param {number} end one more than the newest ordinal
  */
 export function ordinalAt({ begin_us, width_us, starts }, us, end) {
-  const place = clamp((us - begin_us) / width_us, 0, starts.length - 0.001);
-  const at = Math.floor(place);
-  const first = starts[at] ?? 0;
-  return Math.floor(first + (place - at) * ((starts[at + 1] ?? end) - first));
+  const position = clamp((us - begin_us) / width_us, 0, starts.length - 0.001);
+  const index = Math.floor(position);
+  const first = starts[index] ?? 0;
+  return Math.floor(first + (position - index) * ((starts[index + 1] ?? end) - first));
 }

@@ -1,10 +1,10 @@
 // The cluster after a prefix of the stream, as far as its events tell: what every view draws. The
 // same events always give the same model. What no event told yet is unknown, not guessed.
 
-import { faultWords, placeOf, whole, words } from "./schema.js";
+import { describeFault, faultTarget, asNumber, asString } from "./schema.js";
 import { runOf } from "./terms.js";
 
-const FLIGHT_MAX = 256;
+const IN_FLIGHT_MAX = 256;
 const FAULTS_MAX = 64;
 const NODES_MAX = 64;
 /** Without an event for this long a node counts as silent: a healthy one reports each second. */
@@ -14,7 +14,7 @@ const SILENT_US = 1_500_000;
 /** @typedef {import("./tree.js").EntryTree} EntryTree */
 /** @typedef {{match: number, next: number}} Peer */
 /**
- * @typedef {object} ModelFault
+ * @typedef {object} ActiveFault
  * @property {string} id
  * @property {string} kind
  * @property {string} node where it is in force
@@ -22,7 +22,7 @@ const SILENT_US = 1_500_000;
  * @property {string} text what it does
  */
 /**
- * @typedef {object} Flight
+ * @typedef {object} SentMessage
  * @property {string} id
  * @property {string} from
  * @property {string} to
@@ -67,9 +67,9 @@ export class NodeModel {
   }
 
   copy() {
-    const twin = Object.assign(new NodeModel(), this);
-    twin.peers = new Map(this.peers);
-    return twin;
+    const clone = Object.assign(new NodeModel(), this);
+    clone.peers = new Map(this.peers);
+    return clone;
   }
 }
 
@@ -79,10 +79,10 @@ export class ClusterModel {
     this.tree = tree;
     /** @type {Map<string, NodeModel>} */
     this.nodes = new Map();
-    /** @type {Map<string, ModelFault>} */
+    /** @type {Map<string, ActiveFault>} */
     this.faults = new Map();
-    /** Sent and neither received nor lost. @type {Map<string, Flight>} */
-    this.flight = new Map();
+    /** Sent and neither received nor lost. @type {Map<string, SentMessage>} */
+    this.inFlight = new Map();
     /** @type {string[]} */
     this.voters = [];
     /** By the latest entry that was told of. */
@@ -91,30 +91,30 @@ export class ClusterModel {
   }
 
   copy() {
-    const twin = new ClusterModel(this.tree);
-    for (const [name, node] of this.nodes) twin.nodes.set(name, node.copy());
-    twin.faults = new Map(this.faults);
-    twin.flight = new Map(this.flight);
-    twin.voters = this.voters;
-    twin.members = this.members;
-    twin.at = this.at;
-    return twin;
+    const clone = new ClusterModel(this.tree);
+    for (const [name, node] of this.nodes) clone.nodes.set(name, node.copy());
+    clone.faults = new Map(this.faults);
+    clone.inFlight = new Map(this.inFlight);
+    clone.voters = this.voters;
+    clone.members = this.members;
+    clone.at = this.at;
+    return clone;
   }
 
   /**
    * Takes over what vizor says of the cluster at a place where the page has no earlier events.
    * @param {import("./types.js").ClusterState} state
    */
-  adopt(state) {
-    this.flight.clear();
-    for (const [name, told] of Object.entries(state.nodes)) {
-      const node = this.#node(name);
+  loadState(state) {
+    this.inFlight.clear();
+    for (const [name, reported] of Object.entries(state.nodes)) {
+      const node = this.#getOrAddNode(name);
       if (!node) continue;
-      if (node.last !== told.last) node.tip = "";
-      Object.assign(node, { role: told.role, term: told.term, vote: told.vote ?? "",
-        leader: told.leader ?? "", commit: told.commit, applied: told.applied, last: told.last,
-        inc: told.inc ?? 0, stopped: told.alive === "stopped", seenAt: told.last_seen ?? 0,
-        inferred: told.inferred === true });
+      if (node.last !== reported.last) node.tip = "";
+      Object.assign(node, { role: reported.role, term: reported.term, vote: reported.vote ?? "",
+        leader: reported.leader ?? "", commit: reported.commit, applied: reported.applied,
+        last: reported.last, inc: reported.inc ?? 0, stopped: reported.alive === "stopped",
+        seenAt: reported.last_seen ?? 0, inferred: reported.inferred === true });
     }
     for (const name of this.nodes.keys()) {
       if (!Object.hasOwn(state.nodes, name)) this.nodes.delete(name);
@@ -127,7 +127,7 @@ export class ClusterModel {
   }
 
   /** @param {string} name */
-  #node(name) {
+  #getOrAddNode(name) {
     let node = this.nodes.get(name);
     if (!node && this.nodes.size < NODES_MAX) {
       node = new NodeModel();
@@ -137,45 +137,45 @@ export class ClusterModel {
   }
 
   /** @param {ClusterEvent} event */
-  take(event) {
+  apply(event) {
     const details = event.d ?? {};
     const type = String(event.type ?? "");
     this.at = Math.max(this.at, event.at);
-    this.tree.take(event);
-    if (type.startsWith("fault.")) return this.#fault(event, details);
+    this.tree.apply(event);
+    if (type.startsWith("fault.")) return this.#applyFault(event, details);
     // Vizor tells what it found, too, and clients what they heard: they are no nodes.
-    const ofNode = (event.seq !== undefined || event.inferred) && !/^(check|op)\./.test(type);
-    const node = ofNode ? this.#node(String(event.node)) : undefined;
+    const fromNode = (event.seq !== undefined || event.inferred) && !/^(check|op)\./.test(type);
+    const node = fromNode ? this.#getOrAddNode(String(event.node)) : undefined;
     if (!node) return;
     node.seenAt = event.at;
     node.run = runOf(event) || node.run;
     node.inferred = event.seq === undefined;
     if ((event.inc ?? node.inc) !== node.inc) node.inc = event.inc ?? 0;
-    if (whole(event.term) > node.term) {
-      Object.assign(node, { term: whole(event.term), vote: "", leader: "" });
+    if (asNumber(event.term) > node.term) {
+      Object.assign(node, { term: asNumber(event.term), vote: "", leader: "" });
     }
     node.gone = false;
     if (type !== "node.stop") node.stopped = false;
-    this.#change(String(event.node), node, event, type, details);
-    infer(node, event.inferred);
-    this.#forgetRemoved();
+    this.#applyToNode(String(event.node), node, event, type, details);
+    applyInferred(node, event.inferred);
+    this.#dropRemovedNodes();
   }
 
   /**
    * Who joins reads old entries: they change nothing.
    * @param {Record<string, any>} d
    */
-  #configure(d) {
+  #applyConfig(d) {
     const names = (/** @type {string} */ field) =>
       Array.isArray(d[field]) ? d[field].map(String).slice(0, NODES_MAX) : [];
-    const index = whole(d["index"]);
+    const index = asNumber(d["index"]);
     this.voters = names("voters");
     if (index < this.members.index) return;
     this.members = { index, names: this.voters.concat(names("learners")) };
   }
 
   /** A server that is no member belongs to the past as soon as it tells no more. */
-  #forgetRemoved() {
+  #dropRemovedNodes() {
     const { names } = this.members;
     for (const [name, node] of this.nodes) {
       if (names[0] && !names.includes(name) && node.aliveAt(this.at) !== "up")
@@ -190,40 +190,42 @@ export class ClusterModel {
    * @param {string} type
    * @param {Record<string, any>} d
    */
-  #change(name, node, event, type, d) {
+  #applyToNode(name, node, event, type, d) {
     switch (type) {
-      case "node.start": return this.#start(node, d);
+      case "node.start": return this.#applyStart(node, d);
       case "node.stop":
         node.stopped = true;
         node.timerUs = 0;
         return;
-      case "role.change": return this.#role(name, node, d);
+      case "role.change": return this.#applyRoleChange(name, node, d);
       case "leader.seen":
-        node.leader = words(d["leader"]);
+        node.leader = asString(d["leader"]);
         return;
-      case "vote": return this.#vote(node, d);
+      case "vote": return this.#applyVote(node, d);
       case "msg.send":
         if (node.role === "unknown" && d["kind"] === "AppendEntries") node.role = "leader";
-        return this.#send(name, event, d);
+        return this.#applySend(name, event, d);
       case "msg.recv":
         // Whoever takes entries follows: told by the deed, where no earlier event told it.
         if (d["kind"] === "AppendEntries" && d["verdict"] !== "stale-term") {
           if (node.role === "unknown") node.role = "follower";
-          node.leader ||= words(d["from"]);
+          node.leader ||= asString(d["from"]);
         }
-        this.flight.delete(words(d["id"]));
-        if (whole(d["el"]) > 0) Object.assign(node, { timerAt: event.at, timerUs: whole(d["el"]) });
+        this.inFlight.delete(asString(d["id"]));
+        if (asNumber(d["el"]) > 0) {
+          Object.assign(node, { timerAt: event.at, timerUs: asNumber(d["el"]) });
+        }
         return;
       case "msg.drop":
-        this.flight.delete(words(d["id"]));
+        this.inFlight.delete(asString(d["id"]));
         return;
       case "peer.conn": {
-        const peer = this.nodes.get(words(d["peer"]));
-        if (peer && /refused/i.test(words(d["error"]))) peer.gone = true;
+        const peer = this.nodes.get(asString(d["peer"]));
+        if (peer && /refused/i.test(asString(d["error"]))) peer.gone = true;
         return;
       }
-      case "config.change": return this.#configure(d);
-      default: return this.#log(node, type, d);
+      case "config.change": return this.#applyConfig(d);
+      default: return this.#applyLogEvent(node, type, d);
     }
   }
 
@@ -232,37 +234,40 @@ export class ClusterModel {
    * @param {string} type
    * @param {Record<string, any>} d
    */
-  #log(node, type, d) {
+  #applyLogEvent(node, type, d) {
     switch (type) {
       case "log.append": {
         const list = Array.isArray(d["entries"]) ? d["entries"] : [];
-        const all = whole(d["entries_n"]) || list.length;
-        node.last = whole(d["first"]) + all - 1;
-        node.tip = all === list.length ? words(list[all - 1]?.h) : "";
+        const all = asNumber(d["entries_n"]) || list.length;
+        node.last = asNumber(d["first"]) + all - 1;
+        node.tip = all === list.length ? asString(list[all - 1]?.h) : "";
         return;
       }
       case "log.truncate":
-        node.last = Math.max(whole(d["from"]) - 1, 0);
-        node.tip = words(d["new_tip"]);
+        node.last = Math.max(asNumber(d["from"]) - 1, 0);
+        node.tip = asString(d["new_tip"]);
         return;
       case "progress":
-        node.peers.set(words(d["peer"]), { match: whole(d["match"]), next: whole(d["next"]) });
+        node.peers.set(asString(d["peer"]),
+          { match: asNumber(d["match"]), next: asNumber(d["next"]) });
         return;
       case "commit":
-        node.commit = Math.max(node.commit, whole(d["to"]));
+        node.commit = Math.max(node.commit, asNumber(d["to"]));
         // With trace core no event told that it has the entries.
-        if (node.commit > node.last) Object.assign(node, { last: node.commit, tip: words(d["h"]) });
+        if (node.commit > node.last) {
+          Object.assign(node, { last: node.commit, tip: asString(d["h"]) });
+        }
         return;
       case "apply":
-        node.applied = Math.max(node.applied, whole(d["last"]));
+        node.applied = Math.max(node.applied, asNumber(d["last"]));
         return;
       case "node.stat":
-        Object.assign(node, { commit: whole(d["commit"]), applied: whole(d["applied"]),
-          last: whole(d["last"]), tip: words(d["tip"]) || node.tip });
+        Object.assign(node, { commit: asNumber(d["commit"]), applied: asNumber(d["applied"]),
+          last: asNumber(d["last"]), tip: asString(d["tip"]) || node.tip });
         return;
       case "snap.install":
-        Object.assign(node, { commit: Math.max(node.commit, whole(d["index"])),
-          applied: whole(d["index"]), last: Math.max(node.last, whole(d["index"])) });
+        Object.assign(node, { commit: Math.max(node.commit, asNumber(d["index"])),
+          applied: asNumber(d["index"]), last: Math.max(node.last, asNumber(d["index"])) });
     }
   }
 
@@ -270,13 +275,13 @@ export class ClusterModel {
    * @param {NodeModel} node
    * @param {Record<string, any>} d
    */
-  #start(node, d) {
+  #applyStart(node, d) {
     const restored = d["restored"] ?? {};
     const { seenAt, inc, run } = node;
     Object.assign(node, new NodeModel(), { role: "follower", seenAt, inc, run,
-      term: whole(restored["term"]), vote: words(restored["voted_for"]),
-      last: whole(restored["last"]), tip: words(restored["tip"]),
-      addresses: [words(d["raft"]), words(d["http"])].filter(Boolean) });
+      term: asNumber(restored["term"]), vote: asString(restored["voted_for"]),
+      last: asNumber(restored["last"]), tip: asString(restored["tip"]),
+      addresses: [asString(d["raft"]), asString(d["http"])].filter(Boolean) });
   }
 
   /**
@@ -284,25 +289,27 @@ export class ClusterModel {
    * @param {NodeModel} node
    * @param {Record<string, any>} d
    */
-  #role(name, node, d) {
-    node.role = words(d["to"]) || node.role;
+  #applyRoleChange(name, node, d) {
+    node.role = asString(d["to"]) || node.role;
     node.peers.clear();
     node.votes = Array.isArray(d["votes"]) ? d["votes"].map(String).slice(0, NODES_MAX) : [];
     if (node.role.endsWith("candidate") && !node.votes.includes(name)) node.votes.push(name);
     if (node.role === "leader") Object.assign(node, { leader: name, timerUs: 0 });
-    if (words(d["tip"]) !== "") Object.assign(node, { tip: d["tip"], last: whole(d["last"]) });
+    if (asString(d["tip"]) !== "") {
+      Object.assign(node, { tip: d["tip"], last: asNumber(d["last"]) });
+    }
   }
 
   /**
    * @param {NodeModel} node
    * @param {Record<string, any>} d
    */
-  #vote(node, d) {
+  #applyVote(node, d) {
     if (d["granted"] !== true) return;
-    const chosen = words(d["for"]);
-    if (d["pre"] !== true) node.vote = chosen;
-    const candidate = this.nodes.get(chosen);
-    const name = [...this.nodes].find(([, one]) => one === node)?.[0] ?? "";
+    const votedFor = asString(d["for"]);
+    if (d["pre"] !== true) node.vote = votedFor;
+    const candidate = this.nodes.get(votedFor);
+    const name = [...this.nodes].find(([, other]) => other === node)?.[0] ?? "";
     if (candidate?.role.endsWith("candidate") && !candidate.votes.includes(name)) {
       candidate.votes = [...candidate.votes, name];
     }
@@ -313,35 +320,37 @@ export class ClusterModel {
    * @param {ClusterEvent} event
    * @param {Record<string, any>} d
    */
-  #send(from, event, d) {
-    const id = words(d["id"]);
+  #applySend(from, event, d) {
+    const id = asString(d["id"]);
     if (id === "") return;
-    this.flight.set(id, { id, from, to: words(d["to"]), kind: words(d["kind"]),
+    this.inFlight.set(id, { id, from, to: asString(d["to"]), kind: asString(d["kind"]),
       hb: d["hb"] === true, at: event.at, n: event.n });
-    if (this.flight.size > FLIGHT_MAX) this.flight.delete(this.flight.keys().next().value ?? "");
+    if (this.inFlight.size > IN_FLIGHT_MAX) {
+      this.inFlight.delete(this.inFlight.keys().next().value ?? "");
+    }
   }
 
   /**
    * @param {ClusterEvent} event
    * @param {Record<string, any>} d
    */
-  #fault(event, d) {
-    const id = words(d["id"]);
-    const node = this.#nameOf(placeOf(event));
+  #applyFault(event, d) {
+    const id = asString(d["id"]);
+    const node = this.#nameOf(faultTarget(event));
     // The node tells of it, and who made it, who may know an address only: it is one fault.
-    const [known, same] = [...this.faults].find(([, one]) => one.id === id &&
-      (one.node === node || !this.nodes.has(one.node) || !this.nodes.has(node))) ?? [];
-    if (event.type === "fault.begin" && same && !this.nodes.has(String(event.node))) return;
-    if (known !== undefined) this.faults.delete(known);
+    const [key, existing] = [...this.faults].find(([, other]) => other.id === id &&
+      (other.node === node || !this.nodes.has(other.node) || !this.nodes.has(node))) ?? [];
+    if (event.type === "fault.begin" && existing && !this.nodes.has(String(event.node))) return;
+    if (key !== undefined) this.faults.delete(key);
     if (event.type !== "fault.begin" || this.faults.size >= FAULTS_MAX) return;
-    this.faults.set(`${node} ${id}`, { id, kind: words(d["kind"]), node,
-      peer: this.#nameOf(words(d["params"]?.["peer"]) || "*"),
-      text: this.#withNames(faultWords(event)) });
+    this.faults.set(`${node} ${id}`, { id, kind: asString(d["kind"]), node,
+      peer: this.#nameOf(asString(d["params"]?.["peer"]) || "*"),
+      text: this.#withNames(describeFault(event)) });
   }
 
-  /** @param {string} place a name or an address */
-  #nameOf(place) {
-    return [...this.nodes].find(([, one]) => one.addresses.includes(place))?.[0] ?? place;
+  /** @param {string} address a name or an address */
+  #nameOf(address) {
+    return [...this.nodes].find(([, other]) => other.addresses.includes(address))?.[0] ?? address;
   }
 
   /** @param {string} text */
@@ -351,16 +360,16 @@ export class ClusterModel {
 
   /**
    * Pairs of nodes between which a fault is in force.
-   * @returns {[string, string, ModelFault][]}
+   * @returns {[string, string, ActiveFault][]}
    */
-  cutLinks() {
-    /** @type {[string, string, ModelFault][]} */
+  faultyLinks() {
+    /** @type {[string, string, ActiveFault][]} */
     const links = [];
     for (const fault of this.faults.values()) {
       if (!this.nodes.has(fault.node)) continue;
       for (const name of this.nodes.keys()) {
-        const meant = [name, "*"].includes(fault.peer);
-        if (name !== fault.node && meant) links.push([fault.node, name, fault]);
+        const targeted = [name, "*"].includes(fault.peer);
+        if (name !== fault.node && targeted) links.push([fault.node, name, fault]);
       }
     }
     return links;
@@ -370,10 +379,10 @@ export class ClusterModel {
 /**
  * Takes over what vizor read out of a log line: numbers, words and flags that a node has, too.
  * @param {any} node
- * @param {Record<string, unknown>} [told]
+ * @param {Record<string, unknown>} [inferred]
  */
-function infer(node, told = {}) {
-  for (const [name, value] of Object.entries(told)) {
+function applyInferred(node, inferred = {}) {
+  for (const [name, value] of Object.entries(inferred)) {
     if (typeof value === typeof node[name] && typeof value !== "object") node[name] = value;
   }
 }

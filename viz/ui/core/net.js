@@ -2,16 +2,16 @@
 // messages, and after a break tries again, with growing pauses, from where it stood.
 
 export const PROTOCOL_VERSION = 1;
-const PAUSE_FIRST_MS = 250;
-const PAUSE_MAX_MS = 5000;
+const BACKOFF_MIN_MS = 250;
+const BACKOFF_MAX_MS = 5000;
 /** A server that does not greet within this time is given up and tried again. */
-const GREETING_MAX_MS = 5000;
+const HANDSHAKE_TIMEOUT_MS = 5000;
 
 /** @typedef {import("./types.js").Phase} Phase */
-/** @typedef {(code: () => void, ms: number) => any} Timer */
+/** @typedef {(callback: () => void, ms: number) => any} Timer */
 
 /**
- * @typedef {object} Wiring
+ * @typedef {object} Dependencies
  * @property {() => WebSocket} open
  * @property {() => string} run the record that the page has events of; empty for none
  * @property {() => number} after the last ordinal the page has, -1 for none
@@ -19,14 +19,14 @@ const GREETING_MAX_MS = 5000;
  * @property {() => void} onUnreadable a message that is not JSON
  * @property {(phase: Phase) => void} onPhase
  * @property {() => number} now ms
- * @property {Timer} later
+ * @property {Timer} setTimer
  */
 
 export class Connection {
-  /** @param {Wiring} wiring */
-  constructor(wiring) {
-    this.wiring = wiring;
-    this.pause = PAUSE_FIRST_MS;
+  /** @param {Dependencies} deps */
+  constructor(deps) {
+    this.deps = deps;
+    this.backoffMs = BACKOFF_MIN_MS;
     /** @type {WebSocket|null} */
     this.socket = null;
     this.attempt = 0;
@@ -38,28 +38,28 @@ export class Connection {
     this.waiting = false;
     this.attempt += 1;
     const attempt = this.attempt;
-    if (this.lostSince === 0) this.#tell("connecting", 0, "");
-    const socket = this.wiring.open();
+    if (this.lostSince === 0) this.#setPhase("connecting", 0, "");
+    const socket = this.deps.open();
     this.socket = socket;
-    let greeted = false;
+    let welcomed = false;
     socket.onopen = () => {
-      const { run, after } = this.wiring;
+      const { run, after } = this.deps;
       socket.send(JSON.stringify({ type: "hello", run: run(), after: after() }));
     };
     socket.onmessage = (message) => {
       if (attempt !== this.attempt) return;
       const parsed = this.#parse(message.data);
       if (parsed?.type === "welcome") {
-        if (!this.#accepts(parsed)) return;
-        greeted = true;
-        this.#greeted();
+        if (!this.#checkVersion(parsed)) return;
+        welcomed = true;
+        this.#onWelcome();
       }
-      if (parsed) this.wiring.onMessage(parsed);
+      if (parsed) this.deps.onMessage(parsed);
     };
-    socket.onclose = () => this.#lost(attempt);
-    this.wiring.later(() => {
-      if (!greeted && attempt === this.attempt) socket.close();
-    }, GREETING_MAX_MS);
+    socket.onclose = () => this.#onClose(attempt);
+    this.deps.setTimer(() => {
+      if (!welcomed && attempt === this.attempt) socket.close();
+    }, HANDSHAKE_TIMEOUT_MS);
   }
 
   /** Does not wait for the pause to end: the network is back, or the user asks. */
@@ -68,7 +68,7 @@ export class Connection {
   }
 
   /** Greets anew, because who hears has changed. */
-  again() {
+  reconnect() {
     const { socket } = this;
     if (!socket) return;
     this.connect();
@@ -91,36 +91,36 @@ export class Connection {
     } catch {
       // Counted below: a message that cannot be read is shown as a figure, not an end.
     }
-    this.wiring.onUnreadable();
+    this.deps.onUnreadable();
     return null;
   }
 
   /** @param {any} welcome */
-  #accepts(welcome) {
+  #checkVersion(welcome) {
     if (welcome.version === PROTOCOL_VERSION) return true;
     this.attempt += 1;
     this.socket?.close();
-    this.#tell("refused", 0, `vizor uses protocol version ${welcome.version}, ` +
+    this.#setPhase("refused", 0, `vizor uses protocol version ${welcome.version}, ` +
       `this page uses ${PROTOCOL_VERSION}: reload the page`);
     return false;
   }
 
-  #greeted() {
-    this.pause = PAUSE_FIRST_MS;
+  #onWelcome() {
+    this.backoffMs = BACKOFF_MIN_MS;
     this.lostSince = 0;
-    this.#tell("live", 0, "");
+    this.#setPhase("live", 0, "");
   }
 
   /** @param {number} attempt */
-  #lost(attempt) {
+  #onClose(attempt) {
     if (attempt !== this.attempt) return;
     this.attempt += 1;
     this.socket = null;
     this.waiting = true;
-    if (this.lostSince === 0) this.lostSince = this.wiring.now();
-    this.#tell("lost", this.wiring.now() + this.pause, "");
-    this.wiring.later(() => this.retryNow(), this.pause);
-    this.pause = Math.min(this.pause * 2, PAUSE_MAX_MS);
+    if (this.lostSince === 0) this.lostSince = this.deps.now();
+    this.#setPhase("lost", this.deps.now() + this.backoffMs, "");
+    this.deps.setTimer(() => this.retryNow(), this.backoffMs);
+    this.backoffMs = Math.min(this.backoffMs * 2, BACKOFF_MAX_MS);
   }
 
   /**
@@ -128,31 +128,31 @@ export class Connection {
    * @param {number} retryAt
    * @param {string} why
    */
-  #tell(name, retryAt, why) {
-    this.wiring.onPhase({ name, since: this.lostSince || this.wiring.now(), retryAt, why });
+  #setPhase(name, retryAt, why) {
+    this.deps.onPhase({ name, since: this.lostSince || this.deps.now(), retryAt, why });
   }
 }
 
 /**
- * @typedef {object} Hearer
+ * @typedef {object} Listener
  * @property {(message: any, now: number) => void} receive
  * @property {(phase: Phase) => void} setPhase
  */
 
 /**
  * The connection of this page, to the vizor it came from.
- * @param {Hearer[]} hearers
- * @param {Pick<Wiring, "run"|"after">} record
+ * @param {Listener[]} listeners
+ * @param {Pick<Dependencies, "run"|"after">} resumePoint
  */
-export function connectionOf(hearers, record) {
+export function createConnection(listeners, resumePoint) {
   return new Connection({
     open: () => new WebSocket(new URL("ws", location.href.replace(/^http/, "ws"))),
-    run: () => record.run(),
-    after: () => record.after(),
-    onMessage: (message) => hearers.forEach((hearer) => hearer.receive(message, Date.now())),
-    onUnreadable: () => hearers.forEach((hearer) => hearer.receive({ type: "garbled" }, 0)),
-    onPhase: (phase) => hearers.forEach((hearer) => hearer.setPhase(phase)),
+    run: () => resumePoint.run(),
+    after: () => resumePoint.after(),
+    onMessage: (message) => listeners.forEach((listener) => listener.receive(message, Date.now())),
+    onUnreadable: () => listeners.forEach((listener) => listener.receive({ type: "garbled" }, 0)),
+    onPhase: (phase) => listeners.forEach((listener) => listener.setPhase(phase)),
     now: Date.now,
-    later: (code, ms) => setTimeout(code, ms),
+    setTimer: (callback, ms) => setTimeout(callback, ms),
   });
 }

@@ -10,63 +10,63 @@ const root = document.documentElement;
 // ---- colours ----
 
 /** @type {Record<string, string>} */
-let colours = {};
+let colors = {};
 let dark = false;
 /** @type {MediaQueryList|undefined} */
-let darkWanted;
+let prefersDark;
 
 /**
  * The colour of the theme in force, for pictures.
  * @param {string} name
  */
-export function colour(name) {
-  return (colours[name] ??= read(name));
+export function themeColor(name) {
+  return (colors[name] ??= readColor(name));
 }
 
 /** @param {number} term */
 export function termFill(term) {
-  return colour(term > 0 ? `t${(term - 1) % 7}` : "edge");
+  return themeColor(term > 0 ? `t${(term - 1) % 7}` : "edge");
 }
 
 /** @param {string} name */
-function read(name) {
-  const told = getComputedStyle(root).getPropertyValue(`--${name}`).match(/#[0-9a-f]{6}/gi);
-  return (dark && told?.[1]) || told?.[0] || "";
+function readColor(name) {
+  const values = getComputedStyle(root).getPropertyValue(`--${name}`).match(/#[0-9a-f]{6}/gi);
+  return (dark && values?.[1]) || values?.[0] || "";
 }
 
 /** Forgets the colours if another theme is in force; once a picture, not once a stroke. */
-function readColours() {
+function syncTheme() {
   const { theme } = root.dataset;
-  darkWanted ??= matchMedia("(prefers-color-scheme: dark)");
-  const now = theme === "dark" || (theme !== "light" && darkWanted.matches);
-  if (dark !== now) colours = {};
-  dark = now;
+  prefersDark ??= matchMedia("(prefers-color-scheme: dark)");
+  const isDark = theme === "dark" || (theme !== "light" && prefersDark.matches);
+  if (dark !== isDark) colors = {};
+  dark = isDark;
 }
 
 // ---- room ----
 
-/** @typedef {{width: number, height: number}} Room px */
+/** @typedef {{width: number, height: number}} Size px */
 
-/** @type {WeakMap<Element, Room>} */
-const rooms = new WeakMap();
+/** @type {WeakMap<Element, Size>} */
+const sizes = new WeakMap();
 /** @type {ResizeObserver|undefined} */
 let observer;
 
 /** Who draws anew when an element got other room. */
-export const resized = { tell: () => {} };
+export const resizeHook = { notify: () => {} };
 
 /**
  * How much room an element has. To ask the element itself in the middle of a picture makes the
  * browser lay out the page there and then; the answer here is as of the last frame.
  * @param {Element} element
- * @returns {Room} nothing, while it is not shown
+ * @returns {Size} nothing, while it is not shown
  */
-export function roomOf(element) {
-  const known = rooms.get(element);
-  if (known) return known;
+export function sizeOf(element) {
+  const cached = sizes.get(element);
+  if (cached) return cached;
   observer ??= new ResizeObserver((changes) => {
     for (const { target } of changes) measure(target);
-    resized.tell();
+    resizeHook.notify();
   });
   observer.observe(element);
   return measure(element);
@@ -74,15 +74,15 @@ export function roomOf(element) {
 
 /** @param {Element} element */
 function measure(element) {
-  const room = { width: element.clientWidth, height: element.clientHeight };
-  rooms.set(element, room);
-  return room;
+  const size = { width: element.clientWidth, height: element.clientHeight };
+  sizes.set(element, size);
+  return size;
 }
 
 // ---- pictures ----
 
 /** A canvas that fills the box around it. */
-export class Picture {
+export class CanvasBox {
   /** @param {string} label what it shows, for those who do not see it */
   constructor(label) {
     this.canvas = el("canvas", { role: "img", "aria-label": label });
@@ -98,9 +98,9 @@ export class Picture {
 
   /** @returns {CanvasRenderingContext2D|null} cleared; null when there is no room */
   begin() {
-    readColours();
+    syncTheme();
     const ratio = Math.min(devicePixelRatio || 1, 3);
-    Object.assign(this, roomOf(this.box));
+    Object.assign(this, sizeOf(this.box));
     const context = this.canvas.getContext("2d");
     if (this.width < 20 || this.height < 20 || !context) return null;
     const [w, h] = [Math.round(this.width * ratio), Math.round(this.height * ratio)];
@@ -120,7 +120,7 @@ export class Picture {
  * @param {number} y
  * @param {number} radius
  */
-export function disc(context, x, y, radius) {
+export function fillCircle(context, x, y, radius) {
   context.beginPath();
   context.arc(x, y, radius, 0, 2 * Math.PI);
   context.fill();
@@ -136,7 +136,7 @@ export function ticks(from, to, count) {
   const raw = (to - from) / Math.max(count, 1);
   if (!(raw > 0) || !Number.isFinite(raw)) return [];
   const power = 10 ** Math.floor(Math.log10(raw));
-  const step = (STEPS.find((one) => one * power >= raw) ?? 10) * power;
+  const step = (STEPS.find((factor) => factor * power >= raw) ?? 10) * power;
   const values = [];
   for (let value = Math.ceil(from / step) * step; value <= to; value += step) values.push(value);
   return values;

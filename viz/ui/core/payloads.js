@@ -4,46 +4,46 @@
 const PAYLOADS_MAX = 20_000;
 /** As many as one request to /api/events may ask for. */
 export const FETCH_MAX = 5000;
-const LOST_MAX = 5000;
+const UNAVAILABLE_MAX = 5000;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
 /** Two generations instead of a list by age: nothing is ever moved or deleted one by one. */
-export class Payloads {
+export class PayloadCache {
   /** @param {number} [limit] */
   constructor(limit = PAYLOADS_MAX) {
     this.limit = limit;
     /** @type {Map<number, ClusterEvent>} */
-    this.young = new Map();
+    this.recent = new Map();
     /** @type {Map<number, ClusterEvent>} */
-    this.old = new Map();
+    this.older = new Map();
     /** @type {Set<number>} ordinals that vizor did not have when they were asked for */
-    this.lost = new Set();
+    this.unavailable = new Set();
   }
 
   /** @param {number} n */
-  lose(n) {
-    if (this.lost.size >= LOST_MAX) this.lost.clear();
-    this.lost.add(n);
+  markUnavailable(n) {
+    if (this.unavailable.size >= UNAVAILABLE_MAX) this.unavailable.clear();
+    this.unavailable.add(n);
   }
 
   /** @param {number} n */
-  isLost(n) {
-    return this.lost.has(n);
+  isUnavailable(n) {
+    return this.unavailable.has(n);
   }
 
   /** @param {ClusterEvent} event */
   put(event) {
-    this.young.set(event.n, event);
-    if (this.young.size < this.limit / 2) return;
-    this.old = this.young;
-    this.young = new Map();
+    this.recent.set(event.n, event);
+    if (this.recent.size < this.limit / 2) return;
+    this.older = this.recent;
+    this.recent = new Map();
   }
 
   /** @param {number} n */
   get(n) {
-    const event = this.young.get(n) ?? this.old.get(n);
-    if (event && !this.young.has(n)) this.put(event);
+    const event = this.recent.get(n) ?? this.older.get(n);
+    if (event && !this.recent.has(n)) this.put(event);
     return event;
   }
 
@@ -52,13 +52,13 @@ export class Payloads {
    * @param {number} n
    */
   peek(n) {
-    return this.young.get(n) ?? this.old.get(n);
+    return this.recent.get(n) ?? this.older.get(n);
   }
 
   clear() {
-    this.lost.clear();
-    this.young = new Map();
-    this.old = new Map();
+    this.unavailable.clear();
+    this.recent = new Map();
+    this.older = new Map();
   }
 }
 
@@ -73,18 +73,18 @@ export const source = { local: null };
  * page may be below a path of a proxy.
  * @param {string} path below api/
  */
-export async function ask(path) {
-  return (await checked(`api/${path}`, { cache: "no-store" })).json();
+export async function fetchJson(path) {
+  return (await fetchOk(`api/${path}`, { cache: "no-store" })).json();
 }
 
 /**
  * @param {string} path
- * @param {RequestInit} [how]
+ * @param {RequestInit} [options]
  */
-export async function checked(path, how) {
-  const answer = await fetch(path, how);
-  if (!answer.ok) throw new Error(`vizor returned HTTP ${answer.status} for ${path}`);
-  return answer;
+export async function fetchOk(path, options) {
+  const response = await fetch(path, options);
+  if (!response.ok) throw new Error(`vizor returned HTTP ${response.status} for ${path}`);
+  return response;
 }
 
 /**
@@ -95,5 +95,5 @@ export async function checked(path, how) {
  */
 export async function fetchEvents(from, count) {
   if (source.local) return source.local.filter(({ n }) => n >= from && n < from + count);
-  return ask(`events?from=${Math.max(from, 0)}&n=${Math.min(count, FETCH_MAX)}`);
+  return fetchJson(`events?from=${Math.max(from, 0)}&n=${Math.min(count, FETCH_MAX)}`);
 }

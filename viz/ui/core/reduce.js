@@ -16,9 +16,9 @@ export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term:
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
 /**
- * @typedef {object} StreamRecord
+ * @typedef {object} EventLog
  * @property {import("./journal.js").Journal} journal
- * @property {import("./payloads.js").Payloads} payloads
+ * @property {import("./payloads.js").PayloadCache} payloads
  * @property {Heartbeats} heartbeats
  * @property {Replay} replay
  * @property {ClusterState|null} state
@@ -32,144 +32,144 @@ export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term:
 /** @typedef {"grown"|"restarted"|"state"|"ignored"} Outcome what has to be brought up to date */
 
 /**
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {any} message
  * @returns {Outcome}
  */
-export function reduce(record, message) {
+export function reduce(log, message) {
   switch (message.type) {
-    case "welcome": return welcome(record, message);
-    case "events": return events(record, message);
-    case "skip": return skip(record, message);
+    case "welcome": return onWelcome(log, message);
+    case "events": return onEvents(log, message);
+    case "skip": return onSkip(log, message);
     case "state":
-      setState(record, message.state);
+      setState(log, message.state);
       return "state";
     case "checks":
-      if (record.state && Array.isArray(message.checks)) record.state.checks = message.checks;
+      if (log.state && Array.isArray(message.checks)) log.state.checks = message.checks;
       return "state";
     default: return "ignored";
   }
 }
 
 /**
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {any} message
  * @returns {Outcome}
  */
-function welcome(record, message) {
-  const run = String(message.run ?? record.run);
+function onWelcome(log, message) {
+  const run = String(message.run ?? log.run);
   const restarted =
-    message.next < record.position || (record.run !== "" && run !== record.run);
-  if (restarted) forget(record);
-  record.run = run;
-  record.serverFirst = message.first ?? 0;
-  record.commands = message.commands === true;
-  setState(record, message.keyframe);
-  const folded = foldUpTo(record, message.from);
-  record.position = Math.max(record.position, message.from);
-  if (message.keyframe && record.state) record.replay.rebase(record.position, record.state);
+    message.next < log.position || (log.run !== "" && run !== log.run);
+  if (restarted) reset(log);
+  log.run = run;
+  log.serverFirst = message.first ?? 0;
+  log.commands = message.commands === true;
+  setState(log, message.keyframe);
+  const folded = foldUpTo(log, message.from);
+  log.position = Math.max(log.position, message.from);
+  if (message.keyframe && log.state) log.replay.rebase(log.position, log.state);
   return restarted ? "restarted" : folded ? "grown" : "state";
 }
 
-/** @param {StreamRecord} record */
-function forget(record) {
-  record.journal.clear();
-  record.payloads.clear();
-  record.heartbeats = new Heartbeats();
-  record.replay = new Replay();
-  record.position = -1;
-  record.state = null;
+/** @param {EventLog} log */
+function reset(log) {
+  log.journal.clear();
+  log.payloads.clear();
+  log.heartbeats = new Heartbeats();
+  log.replay = new Replay();
+  log.position = -1;
+  log.state = null;
 }
 
 /**
  * Events between the page's position and `from` were not sent: marks the place.
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {number} from
  */
-function foldUpTo(record, from) {
-  if (record.position < 0 || from <= record.position || record.journal.end === 0) return false;
-  record.journal.putFold({ from: record.position, to: from, counts: {} });
+function foldUpTo(log, from) {
+  if (log.position < 0 || from <= log.position || log.journal.end === 0) return false;
+  log.journal.putFold({ from: log.position, to: from, counts: {} });
   return true;
 }
 
 /**
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {any} message
  * @returns {Outcome}
  */
-function events(record, message) {
-  foldUpTo(record, message.from);
-  for (const event of message.events) take(record, event, record.heartbeats);
-  record.position = Math.max(record.position, message.from + message.events.length);
-  record.lag = Number(message.lag_ms ?? 0);
-  setState(record, message.state);
+function onEvents(log, message) {
+  foldUpTo(log, message.from);
+  for (const event of message.events) addEvent(log, event, log.heartbeats);
+  log.position = Math.max(log.position, message.from + message.events.length);
+  log.lag = Number(message.lag_ms ?? 0);
+  setState(log, message.state);
   return "grown";
 }
 
 /**
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {any} message
  * @returns {Outcome}
  */
-function skip(record, message) {
-  const from = Math.max(message.from, record.position);
+function onSkip(log, message) {
+  const from = Math.max(message.from, log.position);
   if (message.to > from) {
-    record.journal.putFold({ from, to: message.to, counts: message.counts ?? {} });
-    record.position = message.to;
+    log.journal.putFold({ from, to: message.to, counts: message.counts ?? {} });
+    log.position = message.to;
   }
-  setState(record, message.keyframe);
-  if (message.keyframe && record.state) record.replay.rebase(record.position, record.state);
+  setState(log, message.keyframe);
+  if (message.keyframe && log.state) log.replay.rebase(log.position, log.state);
   return "grown";
 }
 
 /**
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {ClusterEvent} event
  * @param {Heartbeats} heartbeats
  */
-function take(record, event, heartbeats) {
+function addEvent(log, event, heartbeats) {
   if (!Number.isSafeInteger(event?.n) || event.n < 0 || event.n >= ORDINAL_MAX) return;
   const routine = heartbeats.isRoutine(event);
-  const row = routine ? null : heartbeats.repeats.rowOf(event);
+  const row = routine ? null : heartbeats.repeats.groupOf(event);
   // What is held already has its row.
-  if (!record.journal.put(event, routine, row?.n)) heartbeats.repeats.end();
+  if (!log.journal.put(event, routine, row?.n)) heartbeats.repeats.reset();
   else if (row) {
-    row.add(event, heartbeats.isBeat(event));
-    if (row.count === 2) record.journal.repeated.set(row.n, row);
+    row.add(event, heartbeats.isHeartbeat(event));
+    if (row.count === 2) log.journal.repeated.set(row.n, row);
   }
-  record.payloads.put(event);
-  if (heartbeats === record.heartbeats && event.n >= record.replay.next) record.replay.take(event);
+  log.payloads.put(event);
+  if (heartbeats === log.heartbeats && event.n >= log.replay.next) log.replay.apply(event);
 }
 
 /**
  * History that the page asked for: events before what it has, or inside a fold.
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {ClusterEvent[]} list
  */
-export function takeHistory(record, list) {
+export function addHistory(log, list) {
   const heartbeats = new Heartbeats();
   const first = list[0]?.n;
   const last = list.at(-1)?.n;
   if (first === undefined || last === undefined) return;
-  for (const [from, fold] of [...record.journal.folds]) {
+  for (const [from, fold] of [...log.journal.folds]) {
     if (from > last || fold.to <= first) continue;
-    record.journal.removeFold(from);
-    if (from < first) record.journal.putFold({ ...fold, to: first });
-    if (last + 1 < fold.to) record.journal.putFold({ from: last + 1, to: fold.to, counts: {} });
+    log.journal.removeFold(from);
+    if (from < first) log.journal.putFold({ ...fold, to: first });
+    if (last + 1 < fold.to) log.journal.putFold({ from: last + 1, to: fold.to, counts: {} });
   }
   // What lies between stays folded.
-  const before = record.journal.first;
-  for (const event of list) take(record, event, heartbeats);
-  if (last + 1 < before) record.journal.putFold({ from: last + 1, to: before, counts: {} });
-  record.replay.takeHistory(list.filter((event) => Number.isSafeInteger(event?.n)));
+  const before = log.journal.first;
+  for (const event of list) addEvent(log, event, heartbeats);
+  if (last + 1 < before) log.journal.putFold({ from: last + 1, to: before, counts: {} });
+  log.replay.addHistory(list.filter((event) => Number.isSafeInteger(event?.n)));
 }
 
 /**
- * @param {StreamRecord} record
+ * @param {EventLog} log
  * @param {Partial<ClusterState>|null|undefined} state
  */
-function setState(record, state) {
+function setState(log, state) {
   if (!state || typeof state !== "object") return;
   // What is not told is nothing, but checks, which come on their own.
-  record.state = { ...EMPTY, checks: record.state?.checks ?? [], ...state };
+  log.state = { ...EMPTY, checks: log.state?.checks ?? [], ...state };
 }

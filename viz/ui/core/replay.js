@@ -7,14 +7,14 @@ import { EntryTree } from "./tree.js";
 const KEYFRAME_EVERY = 512;
 const KEYFRAMES_MAX = 2048;
 /** Without a keyframe before it, a place is reached from at most this many events before. */
-const REACH_MAX = 4096;
+const REPLAY_MAX = 4096;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").NodeState} NodeState */
 /** @typedef {import("./journal.js").Journal} Journal */
-/** @typedef {import("./payloads.js").Payloads} Payloads */
-/** @typedef {{end: number, model: ClusterModel}} Place the model before the event `end` */
+/** @typedef {import("./payloads.js").PayloadCache} PayloadCache */
+/** @typedef {{end: number, model: ClusterModel}} Keyframe the model before the event `end` */
 
 /**
  * The model is kept at the end, and copied now and then on the way so that any other place is near
@@ -25,26 +25,26 @@ export class Replay {
     this.tree = new EntryTree();
     this.live = new ClusterModel(this.tree);
     this.next = 0;
-    /** @type {Place[]} */
+    /** @type {Keyframe[]} */
     this.keyframes = [];
-    /** Where each of those who ask looked last. @type {(Place|null)[]} */
+    /** Where each of those who ask looked last. @type {(Keyframe|null)[]} */
     this.last = [];
   }
 
   /** @param {ClusterEvent} event the next one of the stream */
-  take(event) {
+  apply(event) {
     const newest = this.keyframes.at(-1);
-    if (!newest || event.n - newest.end >= KEYFRAME_EVERY) this.#keep(event.n);
-    this.live.take(event);
+    if (!newest || event.n - newest.end >= KEYFRAME_EVERY) this.#addKeyframe(event.n);
+    this.live.apply(event);
     this.next = event.n + 1;
   }
 
   /** @param {number} end */
-  #keep(end) {
+  #addKeyframe(end) {
     this.keyframes.push({ end, model: this.live.copy() });
     // Thinned out, not cut off: every place stays within reach of one.
     if (this.keyframes.length > KEYFRAMES_MAX) {
-      this.keyframes = this.keyframes.filter((_, at) => at % 2 === 0);
+      this.keyframes = this.keyframes.filter((_, i) => i % 2 === 0);
     }
   }
 
@@ -54,14 +54,14 @@ export class Replay {
    * @param {ClusterState} state
    */
   rebase(n, state) {
-    this.live.adopt(state);
+    this.live.loadState(state);
     this.next = n;
-    this.#keep(n);
+    this.#addKeyframe(n);
   }
 
   /** @param {ClusterEvent[]} events older ones, in order */
-  takeHistory(events) {
-    for (const event of events) this.tree.take(event);
+  addHistory(events) {
+    for (const event of events) this.tree.apply(event);
     this.last = [];
   }
 
@@ -69,40 +69,40 @@ export class Replay {
    * The model before the event `end`, or the first ordinal whose whole event is needed for it.
    * @param {number} end
    * @param {Journal} journal
-   * @param {Payloads} payloads
-   * @param {number} [who] asks: each gets a model that the others do not move on
+   * @param {PayloadCache} payloads
+   * @param {number} [slot] asks: each gets a model that the others do not move on
    * @returns {ClusterModel|number}
    */
-  at(end, journal, payloads, who = 0) {
+  at(end, journal, payloads, slot = 0) {
     if (end >= this.next) return this.live;
-    const start = this.#nearest(end, journal, this.last[who] ?? null);
-    const model = start === this.last[who] ? start.model : start.model.copy();
+    const start = this.#nearest(end, journal, this.last[slot] ?? null);
+    const model = start === this.last[slot] ? start.model : start.model.copy();
     for (let n = start.end; n < end; n += 1) {
       if (!journal.has(n)) continue;
       const event = payloads.peek(n);
-      if (!event && payloads.isLost(n)) continue;
+      if (!event && payloads.isUnavailable(n)) continue;
       if (!event) {
-        this.last[who] = null;
+        this.last[slot] = null;
         return n;
       }
-      model.take(event);
+      model.apply(event);
     }
-    this.last[who] = { end, model };
+    this.last[slot] = { end, model };
     return model;
   }
 
   /**
    * @param {number} end
    * @param {Journal} journal
-   * @param {Place|null} last
-   * @returns {Place}
+   * @param {Keyframe|null} last
+   * @returns {Keyframe}
    */
   #nearest(end, journal, last) {
     let best = last && last.end <= end ? last : null;
-    for (const one of this.keyframes) {
-      if (one.end <= end && (best === null || one.end > best.end)) best = one;
+    for (const keyframe of this.keyframes) {
+      if (keyframe.end <= end && (best === null || keyframe.end > best.end)) best = keyframe;
     }
-    const floor = Math.max(journal.first, end - REACH_MAX);
+    const floor = Math.max(journal.first, end - REPLAY_MAX);
     if (best && best.end >= floor) return best;
     return { end: floor, model: new ClusterModel(this.tree) };
   }
@@ -110,10 +110,10 @@ export class Replay {
 
 /**
  * @param {ClusterModel} model
- * @param {Partial<ClusterState>|null} now for what belongs to no moment: counters and checks
+ * @param {Partial<ClusterState>|null} latest for what belongs to no moment: counters and checks
  * @returns {ClusterState}
  */
-export function stateOf(model, now) {
+export function stateOf(model, latest) {
   /** @type {Record<string, NodeState>} */
   const nodes = Object.create(null);
   let [term, commit] = [0, 0];
@@ -126,10 +126,10 @@ export function stateOf(model, now) {
   const faults = [...model.faults.values()].map(({ id, kind, node, text }) =>
     ({ id, kind, nodes: [node], text }));
   const leader = leaderOf(nodes);
-  const state = { leader, term, commit, nodes, faults, counters: now?.counters ?? {},
-    violations: now?.violations ?? [], checks: now?.checks ?? [],
+  const state = { leader, term, commit, nodes, faults, counters: latest?.counters ?? {},
+    violations: latest?.violations ?? [], checks: latest?.checks ?? [],
     verdict: { level: "warn", text: "" } };
-  state.verdict = verdictOf(state, model);
+  state.verdict = healthSummary(state, model);
   return state;
 }
 
@@ -138,8 +138,8 @@ function leaderOf(nodes) {
   /** @type {string|null} */
   let leader = null;
   for (const [name, node] of Object.entries(nodes)) {
-    const leads = node.role === "leader" && node.alive === "up";
-    if (leads && (leader === null || node.term > (nodes[leader]?.term ?? 0))) leader = name;
+    const isLeader = node.role === "leader" && node.alive === "up";
+    if (isLeader && (leader === null || node.term > (nodes[leader]?.term ?? 0))) leader = name;
   }
   return leader;
 }
@@ -148,26 +148,26 @@ function leaderOf(nodes) {
  * @param {ClusterState} state
  * @param {ClusterModel} model
  */
-function verdictOf(state, model) {
+function healthSummary(state, model) {
   const { leader, nodes } = state;
   const all = Object.entries(nodes);
   const up = all.filter(([, node]) => node.alive === "up").length;
-  const census = `${up} of ${all.length} up`;
+  const upCount = `${up} of ${all.length} up`;
   const faults = [...new Set(state.faults.map((fault) => fault.kind))].join(", ");
   const end = faults === "" ? [] : [`${faults} active`];
   if (leader !== null) {
     const stale = all.filter(([name, node]) => name !== leader && node.role === "leader" &&
       node.alive === "up")
       .map(([name, node]) => `${name} still believes it leads term ${node.term}`);
-    const well = up === all.length && stale.length === 0 && faults === "";
-    return { level: well ? "ok" : "warn", text: [`${leader} leads term ${nodes[leader]?.term}`,
-      census, `${state.commit} committed`, ...stale, ...end].join(" · ") };
+    const healthy = up === all.length && stale.length === 0 && faults === "";
+    return { level: healthy ? "ok" : "warn", text: [`${leader} leads term ${nodes[leader]?.term}`,
+      upCount, `${state.commit} committed`, ...stale, ...end].join(" · ") };
   }
   const voters = model.voters.length || all.length;
   if (up < Math.floor(voters / 2) + 1) {
-    return { level: "bad", text: [`quorum lost: ${census}`, ...end].join(" · ") };
+    return { level: "bad", text: [`quorum lost: ${upCount}`, ...end].join(" · ") };
   }
-  return { level: "warn", text: [electionText(state, model, voters), census, ...end].join(" · ") };
+  return { level: "warn", text: [electionText(state, model, voters), upCount, ...end].join(" · ") };
 }
 
 /**
@@ -176,12 +176,12 @@ function verdictOf(state, model) {
  * @param {number} voters
  */
 function electionText(state, model, voters) {
-  const runs = [...model.nodes].filter(([name, node]) => node.role.endsWith("candidate") &&
+  const candidates = [...model.nodes].filter(([name, node]) => node.role.endsWith("candidate") &&
     state.nodes[name]?.alive === "up").sort(([, a], [, b]) => b.term - a.term);
-  const [name, node] = runs[0] ?? ["", null];
+  const [name, node] = candidates[0] ?? ["", null];
   if (!node) return `no leader in term ${state.term}: waiting for an election`;
-  const need = Math.floor(voters / 2) + 1;
-  const votes = `${name} has ${node.votes.length} of ${need} votes needed`;
+  const quorum = Math.floor(voters / 2) + 1;
+  const votes = `${name} has ${node.votes.length} of ${quorum} votes needed`;
   return node.role === "candidate" ? `election in term ${node.term}: ${votes}`
     : `no leader in term ${node.term}: ${name} is requesting pre-votes`;
 }

@@ -1,6 +1,6 @@
 // How nodes are ordered, named and coloured, the same in every view.
 
-import { visible } from "./sanitize.js";
+import { sanitize } from "./sanitize.js";
 
 const ORDER = new Intl.Collator("en", { numeric: true });
 
@@ -13,11 +13,11 @@ export function nodeNames(state) {
 }
 
 /** @param {import("./types.js").NodeState} node */
-export function roleWord(node) {
-  return visible(node.alive === "up" ? node.role : node.alive, 14);
+export function roleLabel(node) {
+  return sanitize(node.alive === "up" ? node.role : node.alive, 14);
 }
 
 /** @param {number} term */
-export function termColour(term) {
+export function termColor(term) {
   return term > 0 ? (term - 1) % 7 : "none";
 }

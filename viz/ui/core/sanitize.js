@@ -3,14 +3,14 @@
 
 // Controls, what reorders, unpaired surrogates, separators of lines, and all that a font draws
 // nothing for: zero-width characters, variation selectors, fillers, tags; and two odd spaces.
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}\u202f\u205f]/gu;
+const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}\u202f\u205f]/gu;
 // Stacks of combining marks paint over the rows above and below.
-const STACK = /(\p{M}{3})\p{M}+/gu;
+const STACKED_MARKS = /(\p{M}{3})\p{M}+/gu;
 
 const TEXT_MAX = 400;
 
 /** @param {string} character */
-function spelled(character) {
+function escapeCharacter(character) {
   const code = character.codePointAt(0) ?? 0;
   return `⟨${code.toString(16).padStart(4, "0")}⟩`;
 }
@@ -20,11 +20,12 @@ function spelled(character) {
  * @param {unknown} value
  * @param {number} [max]
  */
-export function visible(value, max = TEXT_MAX) {
+export function sanitize(value, max = TEXT_MAX) {
   let text = typeof value === "string" ? value : String(value ?? "");
-  const cut = text.length > max;
-  if (cut) text = text.slice(0, max);
-  return text.replace(UNSEEN, spelled).replace(STACK, "$1⟨…⟩") + (cut ? "…" : "");
+  const truncated = text.length > max;
+  if (truncated) text = text.slice(0, max);
+  return text.replace(INVISIBLE, escapeCharacter).replace(STACKED_MARKS, "$1⟨…⟩") +
+    (truncated ? "…" : "");
 }
 
 /**
@@ -32,9 +33,9 @@ export function visible(value, max = TEXT_MAX) {
  * @param {string} text
  * @param {number} max
  */
-export function visibleBlock(text, max) {
+export function sanitizeBlock(text, max) {
   const lines = text.slice(0, max).split("\n");
-  const shown = lines.map((line) => visible(line, max)).join("\n");
+  const shown = lines.map((line) => sanitize(line, max)).join("\n");
   return text.length > max ? `${shown}\n… truncated after ${max} characters` : shown;
 }
 
@@ -44,14 +45,14 @@ export function visibleBlock(text, max) {
  * @param {string} [indent]
  * @returns {string}
  */
-export function jsonOf(value, indent = "") {
+export function formatJson(value, indent = "") {
   const flat = JSON.stringify(value) ?? "null";
   if (typeof value !== "object" || value === null) return flat;
   if (indent !== "" && flat.length + indent.length <= 88) return flat;
   const inner = `${indent}  `;
   const list = Array.isArray(value);
   const parts = Object.entries(value).map(([key, item]) =>
-    `${inner}${list ? "" : `${JSON.stringify(key)}: `}${jsonOf(item, inner)}`);
+    `${inner}${list ? "" : `${JSON.stringify(key)}: `}${formatJson(item, inner)}`);
   const [open, close] = list ? "[]" : "{}";
   return parts.length === 0 ? flat : `${open}\n${parts.join(",\n")}\n${indent}${close}`;
 }

@@ -13,25 +13,25 @@ export const FOLD = 32;
 export const NOTABLE = 64;
 export const ELECTION = 128;
 export const FAULT = 256;
-export const BROKEN = 512;
+export const VIOLATION = 512;
 /** It says what an earlier one said, and has no row of its own. */
 export const REPEATED = 1024;
 
 // ---- types ----
 
-/** @typedef {{word: string, icon: string, family: string}} Kind */
+/** @typedef {{label: string, icon: string, family: string}} Kind */
 
 /**
  * Lines of words by their first one; a stranger's name may be "constructor", so it is a map.
  * @param {string} text
  */
-function table(text) {
+function parseTable(text) {
   const lines = text.trim().split(/\s*\n\s*/).map((line) => line.split(" "));
   return new Map(lines.map(([name = "", ...rest]) => [name, rest]));
 }
 
 /** type -> word, icon, family (its colour) */
-const KINDS = table(`
+const KINDS = parseTable(`
   node.start start power node
   node.stop stop stop fault
   node.stat status pulse node
@@ -75,7 +75,7 @@ const KINDS = table(`
 `);
 
 /** module -> icon, family; of free log lines */
-const MODULES = table(`
+const MODULES = parseTable(`
   raft crown role
   store disk store
   snap camera store
@@ -87,7 +87,7 @@ const MODULES = table(`
 `);
 
 /** section of the Raft paper (extended version) -> types */
-const PAPER = table(`
+const PAPER = parseTable(`
   5.1 term.change hs.persist
   5.2 timer.fire role.change leader.seen
   5.3 log.append log.truncate log.persist progress apply
@@ -109,17 +109,17 @@ export function kindOf(type, mod) {
   if (type === "log" && mod !== "") {
     const name = mod.replace(/^graftd-/, "");
     const [icon = "text", family = "node"] = MODULES.get(name) ?? [];
-    return { word: mod, icon, family };
+    return { label: mod, icon, family };
   }
   const [word = "event", icon = "dot", family = "node"] = KINDS.get(type) ?? [];
-  return { word, icon, family };
+  return { label: word, icon, family };
 }
 
 /**
  * @param {string} type
  * @returns {string} where the Raft paper speaks of it; empty for nowhere
  */
-export function paperOf(type) {
+export function paperSection(type) {
   for (const [section, types] of PAPER) {
     if (types.includes(type)) return `Raft paper §${section}`;
   }
@@ -138,14 +138,14 @@ export function isReply(kind) {
  * The flags of the events one steps to: roles, votes, commits by quorum, removals, faults, clients.
  * @param {import("./types.js").ClusterEvent} event
  */
-export function notabilityOf({ type, d = {} }) {
+export function notableFlags({ type, d = {} }) {
   switch (type) {
     case "role.change":
       return d["to"] === "leader" ? NOTABLE | ELECTION : NOTABLE;
     case "fault.begin": case "fault.end": case "node.start": case "node.stop":
       return NOTABLE | FAULT;
     case "check.violation":
-      return NOTABLE | BROKEN;
+      return NOTABLE | VIOLATION;
     case "vote":
       return d["pre"] === true ? 0 : NOTABLE;
     case "commit":
@@ -209,27 +209,27 @@ export function summaryOf(details) {
  * What a fault does, in vizor's words: "node2 cut off".
  * @param {import("./types.js").ClusterEvent} event
  */
-export function faultWords(event) {
-  const [, told] = words(event.text).split(/ fault (?:begins|ends): /);
-  return told || `${words(event.d?.["kind"]) || "fault"} on ${placeOf(event)}`;
+export function describeFault(event) {
+  const [, description] = asString(event.text).split(/ fault (?:begins|ends): /);
+  return description || `${asString(event.d?.["kind"]) || "fault"} on ${faultTarget(event)}`;
 }
 
 /**
  * Where a fault is in force: who tells of it may be another.
  * @param {import("./types.js").ClusterEvent} event
  */
-export function placeOf(event) {
-  return words(event.d?.["params"]?.["node"]) || String(event.node);
+export function faultTarget(event) {
+  return asString(event.d?.["params"]?.["node"]) || String(event.node);
 }
 
 // ---- what an event tells may be anything ----
 
 /** @param {unknown} value */
-export function whole(value) {
+export function asNumber(value) {
   return typeof value === "number" && Number.isFinite(value) && value >= 0 ? value : 0;
 }
 
 /** @param {unknown} value */
-export function words(value) {
+export function asString(value) {
   return typeof value === "string" ? value : "";
 }

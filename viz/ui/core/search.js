@@ -1,16 +1,16 @@
 // Finds in the whole record, of which the page may hold a small part: a text, a term as the table
 // writes it ("T3"), or a time ("14:56", "14:56:25.70"). Vizor searches the events as JSON.
 
-import { ask, fetchEvents, source } from "./payloads.js";
+import { fetchJson, fetchEvents, source } from "./payloads.js";
 import { timeOfDay } from "./time.js";
 
 const TIME = /^(\d\d):(\d\d)(?::(\d\d)(\.\d{1,4})?)?$/;
 const DAY_US = 86_400_000_000;
 /** A record is looked through for a time on as many days at most, the latest ones. */
 const DAYS_MAX = 60;
-const WINS_MAX = 12;
+const ELECTIONS_MAX = 12;
 /** One answer is as far as vizor looks at once. */
-const ANSWERS_MAX = 200;
+const REQUESTS_MAX = 200;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /** @typedef {1|-1} Step */
@@ -19,12 +19,12 @@ const ANSWERS_MAX = 200;
  * As JSON in ASCII has it, which is how vizor keeps events: a piece of JSON, and what is in a text.
  * @param {string} text
  */
-export function rawsOf(text) {
+export function searchPatterns(text) {
   const term = /^T(\d+)$/.exec(text);
   if (term) return [`"term":${term[1]},`];
-  const raws = [text, JSON.stringify(text).slice(1, -1)].map((raw) => raw.replace(/[^ -~]/g,
-    (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`));
-  return [...new Set(raws)];
+  const patterns = [text, JSON.stringify(text).slice(1, -1)].map((pattern) =>
+    pattern.replace(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`));
+  return [...new Set(patterns)];
 }
 
 /**
@@ -33,12 +33,13 @@ export function rawsOf(text) {
  * @param {number} from the event from which; it is not looked at
  * @param {Step} step
  */
-export async function nearestWith(text, from, step) {
-  if (TIME.test(text)) return nearestTime(text, from, step);
-  if (source.local) return nearestOf(source.local, text, from, step);
-  const found = await Promise.all(rawsOf(text).map((raw) => nearestAt(ask, raw, from, step)));
-  const some = found.filter((n) => n >= 0);
-  return some.length === 0 ? -1 : step > 0 ? Math.min(...some) : Math.max(...some);
+export async function findNearest(text, from, step) {
+  if (TIME.test(text)) return findNearestTime(text, from, step);
+  if (source.local) return findNearestLocal(source.local, text, from, step);
+  const found = await Promise.all(searchPatterns(text).map((pattern) =>
+    findNearestRemote(fetchJson, pattern, from, step)));
+  const hits = found.filter((n) => n >= 0);
+  return hits.length === 0 ? -1 : step > 0 ? Math.min(...hits) : Math.max(...hits);
 }
 
 /**
@@ -47,30 +48,31 @@ export async function nearestWith(text, from, step) {
  * @param {number} from
  * @param {Step} step
  */
-function nearestOf(events, text, from, step) {
-  const raws = [...rawsOf(text), ...(/^T\d+$/.test(text) ? [] : [text])]
-    .map((raw) => raw.toLowerCase());
-  const holds = (/** @type {ClusterEvent} */ event) => {
+function findNearestLocal(events, text, from, step) {
+  const patterns = [...searchPatterns(text), ...(/^T\d+$/.test(text) ? [] : [text])]
+    .map((pattern) => pattern.toLowerCase());
+  const matches = (/** @type {ClusterEvent} */ event) => {
     if ((event.n - from) * step <= 0) return false;
     const json = JSON.stringify(event).toLowerCase();
     // Clocks without a date tell seconds since the start of something.
-    return raws.some((raw) => json.includes(raw)) || timeOfDay(event.at).startsWith(text);
+    return patterns.some((pattern) => json.includes(pattern)) ||
+      timeOfDay(event.at).startsWith(text);
   };
-  return (step > 0 ? events : events.slice().reverse()).find(holds)?.n ?? -1;
+  return (step > 0 ? events : events.slice().reverse()).find(matches)?.n ?? -1;
 }
 
 /**
  * One answer is as far as vizor looks at once; it says where to go on.
- * @param {(path: string) => Promise<any>} asked
+ * @param {(path: string) => Promise<any>} request
  * @param {string} text
  * @param {number} from
  * @param {Step} step
  */
-export async function nearestAt(asked, text, from, step) {
-  const [way, limit] = step > 0 ? ["from", "end"] : ["before", "first"];
+export async function findNearestRemote(request, text, from, step) {
+  const [parameter, limit] = step > 0 ? ["from", "end"] : ["before", "first"];
   let at = Math.max(step > 0 ? from + 1 : from, 0);
   for (;;) {
-    const found = await asked(`search?n=1&${way}=${at}&q=${encodeURIComponent(text)}`);
+    const found = await request(`search?n=1&${parameter}=${at}&q=${encodeURIComponent(text)}`);
     if (found.numbers.length > 0) return Number(found.numbers[0]);
     if (found.next === at || found.next === found[limit]) return -1;
     at = found.next;
@@ -80,10 +82,10 @@ export async function nearestAt(asked, text, from, step) {
 // ---- times ----
 
 /** The first and one after the last ordinal of the record. */
-async function boundsOf() {
+async function logBounds() {
   const { local } = source;
   if (local) return { first: local[0]?.n ?? 0, end: (local.at(-1)?.n ?? -1) + 1 };
-  const { first, end } = await ask("search?n=1&q=%22");
+  const { first, end } = await fetchJson("search?n=1&q=%22");
   return { first: Number(first), end: Number(end) };
 }
 
@@ -114,16 +116,16 @@ async function firstNotBefore(us, low, high) {
  * @param {number} begin µs
  * @param {number} end µs
  */
-export function momentsOf(text, begin, end) {
+export function matchingTimes(text, begin, end) {
   const [, hours, minutes, seconds = "0", part = ""] = TIME.exec(text) ?? [];
-  const moments = [];
+  const times = [];
   for (let back = 0; back < DAYS_MAX && end - back * DAY_US > begin - DAY_US; back += 1) {
     const day = new Date((end - back * DAY_US) / 1000);
     day.setHours(Number(hours), Number(minutes), Number(seconds), 0);
     const us = day.getTime() * 1000 + Math.round(Number(`0${part}`) * 1e6);
-    if (us >= begin - 60e6 && us <= end) moments.unshift(us);
+    if (us >= begin - 60e6 && us <= end) times.unshift(us);
   }
-  return moments;
+  return times;
 }
 
 /**
@@ -132,11 +134,11 @@ export function momentsOf(text, begin, end) {
  * @param {number} from
  * @param {Step} step
  */
-async function nearestTime(text, from, step) {
-  const { first, end } = await boundsOf();
+async function findNearestTime(text, from, step) {
+  const { first, end } = await logBounds();
   if (first >= end) return -1;
-  const moments = momentsOf(text, await timeAt(first), await timeAt(end - 1));
-  for (const us of step > 0 ? moments : moments.reverse()) {
+  const times = matchingTimes(text, await timeAt(first), await timeAt(end - 1));
+  for (const us of step > 0 ? times : times.reverse()) {
     const begin = await firstNotBefore(us, first, end);
     const next = step > 0 ? Math.max(begin, from + 1) : begin;
     if (next >= end || (step < 0 && begin >= from)) continue;
@@ -153,11 +155,11 @@ async function nearestTime(text, from, step) {
  * @param {number} before
  * @returns {Promise<ClusterEvent[]>} in order
  */
-export async function eventsOfTerms(before) {
-  const commit = await nearestAt(ask, '"type":"commit"', before, -1);
+export async function fetchTermEvents(before) {
+  const commit = await findNearestRemote(fetchJson, '"type":"commit"', before, -1);
   const numbers = commit < 0 ? [] : [commit];
-  numbers.push(...await newestWith('"to":"leader"', WINS_MAX, before));
-  return eventsAt(numbers);
+  numbers.push(...await findNewest('"to":"leader"', ELECTIONS_MAX, before));
+  return fetchByOrdinals(numbers);
 }
 
 /** Of proposals, of what came of transactions, and of revisions: each so many. */
@@ -167,10 +169,10 @@ const KEY_EVENTS_MAX = 100;
  * The events that tell what the store has: of a quiet cluster they came long ago.
  * @param {number} before
  */
-export async function eventsOfKeys(before) {
+export async function fetchKeyEvents(before) {
   const texts = ['"src":"propose"', '"type":"txn.apply"', '"type":"apply"'];
-  const numbers = await Promise.all(texts.map((text) => newestWith(text, KEY_EVENTS_MAX, before)));
-  return eventsAt(numbers.flat());
+  const numbers = await Promise.all(texts.map((text) => findNewest(text, KEY_EVENTS_MAX, before)));
+  return fetchByOrdinals(numbers.flat());
 }
 
 /**
@@ -179,12 +181,12 @@ export async function eventsOfKeys(before) {
  * @param {number} count
  * @param {number} before
  */
-async function newestWith(text, count, before) {
+async function findNewest(text, count, before) {
   /** @type {number[]} */
   const numbers = [];
   let at = before;
-  for (let answers = 0; answers < ANSWERS_MAX && numbers.length < count; answers += 1) {
-    const found = await ask(`search?n=${count}&before=${at}&q=${encodeURIComponent(text)}`);
+  for (let requests = 0; requests < REQUESTS_MAX && numbers.length < count; requests += 1) {
+    const found = await fetchJson(`search?n=${count}&before=${at}&q=${encodeURIComponent(text)}`);
     numbers.push(...found.numbers.map(Number));
     if (found.next === at || found.next === found.first) break;
     at = found.next;
@@ -193,7 +195,7 @@ async function newestWith(text, count, before) {
 }
 
 /** @param {number[]} numbers */
-async function eventsAt(numbers) {
+async function fetchByOrdinals(numbers) {
   const events = await Promise.all(numbers.map((n) => fetchEvents(n, 1)));
   return events.flat().sort((a, b) => a.n - b.n);
 }

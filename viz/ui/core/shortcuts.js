@@ -3,7 +3,7 @@
 import { el } from "./dom.js";
 
 /** More keys than these are not kept. */
-const EARLY_MAX = 20;
+const QUEUED_KEYS_MAX = 20;
 
 /** @typedef {{keys: string[], text: string}} Binding the first key names it */
 
@@ -60,7 +60,7 @@ Escape leave the filter, clear the selection
 });
 
 /**
- * @typedef {object} Press the parts of a KeyboardEvent that matter
+ * @typedef {object} KeyPress the parts of a KeyboardEvent that matter
  * @property {string} key
  * @property {boolean} ctrlKey
  * @property {boolean} metaKey
@@ -69,16 +69,16 @@ Escape leave the filter, clear the selection
  */
 
 /**
- * @param {Press} press
+ * @param {KeyPress} event
  * @param {"text"|"control"|"page"} focus what has the focus: a text box, a button or link, neither
  * @returns {string} the key, empty for none that acts
  */
-export function keyOf(press, focus) {
-  if (press.ctrlKey || press.metaKey || press.altKey) return "";
-  if (focus === "text" && press.key !== "Escape") return "";
-  if (focus === "control" && (press.key === " " || press.key === "Enter")) return "";
-  const name = press.key === " " ? "Space" : press.key;
-  return press.shiftKey && name.startsWith("Arrow") ? `Shift+${name}` : name;
+export function keyOf(event, focus) {
+  if (event.ctrlKey || event.metaKey || event.altKey) return "";
+  if (focus === "text" && event.key !== "Escape") return "";
+  if (focus === "control" && (event.key === " " || event.key === "Enter")) return "";
+  const name = event.key === " " ? "Space" : event.key;
+  return event.shiftKey && name.startsWith("Arrow") ? `Shift+${name}` : name;
 }
 
 /** @param {string} key */
@@ -92,7 +92,7 @@ const GLYPHS = "Left← Right→ Up↑ Down↓";
  * A key as it is printed on the keyboard.
  * @param {string} key
  */
-export function printed(key) {
+export function keyLabel(key) {
   if (/^[A-Z]$/.test(key)) return `Shift+${key}`;
   return key.replace(/Arrow(\w+)/, (_, side) => GLYPHS.split(side)[1]?.[0] ?? "");
 }
@@ -110,27 +110,27 @@ function focusKind(target) {
  * Hears the keys of the page. They are kept while nobody can act on them: what was pressed then is
  * done as soon as somebody can.
  */
-export function keysFromNow() {
+export function createKeyDispatcher() {
   /** @type {KeyboardEvent[]} */
-  const early = [];
+  const queued = [];
   /** @type {((key: string) => boolean)|null} */
-  let act = null;
-  const hear = (/** @type {KeyboardEvent} */ press) => {
-    if (!act) return void (early.length < EARLY_MAX && early.push(press));
-    if (document.querySelector("dialog[open]") && press.key !== "?") return;
-    if (act(keyOf(press, focusKind(press.target)))) press.preventDefault();
+  let handler = null;
+  const onKeyDown = (/** @type {KeyboardEvent} */ event) => {
+    if (!handler) return void (queued.length < QUEUED_KEYS_MAX && queued.push(event));
+    if (document.querySelector("dialog[open]") && event.key !== "?") return;
+    if (handler(keyOf(event, focusKind(event.target)))) event.preventDefault();
   };
-  document.addEventListener("keydown", hear);
+  document.addEventListener("keydown", onKeyDown);
   return {
     /** As if it were pressed. */
-    press: (/** @type {string} */ key) => act?.(key),
+    press: (/** @type {string} */ key) => handler?.(key),
     /**
      * @param {((key: string) => boolean)|null} next tells whether a key did something; null: nobody
      *   can act for now
      */
-    give(next) {
-      act = next;
-      if (act) early.splice(0).forEach(hear);
+    setHandler(next) {
+      handler = next;
+      if (handler) queued.splice(0).forEach(onKeyDown);
     },
   };
 }
@@ -138,9 +138,9 @@ export function keysFromNow() {
 /**
  * Does what the key does: whoever hears the page's clicks goes by the attribute.
  * @param {string} key
- * @param {Element|string} sign
+ * @param {Element|string} content
  */
-export function keyButton(key, sign) {
-  const label = `${bindingOf(key)?.text}: ${printed(key)}`;
-  return el("button", { "aria-label": label, title: label, "aria-keyshortcuts": key }, sign);
+export function keyButton(key, content) {
+  const label = `${bindingOf(key)?.text}: ${keyLabel(key)}`;
+  return el("button", { "aria-label": label, title: label, "aria-keyshortcuts": key }, content);
 }

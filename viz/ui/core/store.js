@@ -1,12 +1,12 @@
 // All state of the page. Views read it and never keep their own.
 
 import { compileFilter, DEFAULT_FILTER, parseFilter } from "./filter.js";
-import { chainOf, Heartbeats } from "./causes.js";
+import { causalChain, Heartbeats } from "./causes.js";
 import { PRESENT } from "./schema.js";
 import { CHUNKS_MAX, Journal } from "./journal.js";
-import { fetchEvents, FETCH_MAX, Payloads } from "./payloads.js";
+import { fetchEvents, FETCH_MAX, PayloadCache } from "./payloads.js";
 import { Replay, stateOf } from "./replay.js";
-import { reduce, takeHistory } from "./reduce.js";
+import { reduce, addHistory } from "./reduce.js";
 import { Rows } from "./table.js";
 import { Rate, ServerClock } from "./time.js";
 
@@ -14,9 +14,9 @@ import { Rate, ServerClock } from "./time.js";
 const FIRST_LOAD = 2000;
 const REFETCH_PAUSE_MS = 100;
 /** Whole events that are fetched at once for a place in the past. */
-const MOMENT_ROWS = 1000;
+const CONTEXT_EVENTS = 1000;
 /** A request that failed is not repeated by itself before this time. */
-const LOAD_AGAIN_MS = 3000;
+const LOAD_RETRY_MS = 3000;
 
 /** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").Phase} Phase */
@@ -24,7 +24,7 @@ const LOAD_AGAIN_MS = 3000;
 export class Store {
   constructor() {
     this.journal = new Journal();
-    this.payloads = new Payloads();
+    this.payloads = new PayloadCache();
     this.heartbeats = new Heartbeats();
     this.replay = new Replay();
     this.rows = new Rows();
@@ -46,7 +46,7 @@ export class Store {
     this.paused = null;
     this.filterText = DEFAULT_FILTER;
     this.filterError = "";
-    this.passes = compileFilter(parseFilter(DEFAULT_FILTER), this.journal);
+    this.filter = compileFilter(parseFilter(DEFAULT_FILTER), this.journal);
     /** @type {"nodes"|"flat"} */
     this.mode = "nodes";
     this.view = "overview";
@@ -58,7 +58,7 @@ export class Store {
     this.playing = false;
     /** For which part of the record terms were asked for. */
     /** @type {Set<string>} */
-    this.asked = new Set();
+    this.prefetched = new Set();
     /** Elections before the part that the page holds. */
     this.elections = /** @type {import("./types.js").ClusterEvent[]} */ ([]);
     this.chainKey = "";
@@ -66,9 +66,9 @@ export class Store {
     this.chainList = [];
     this.modelKey = "";
     /** @type {import("./model.js").ClusterModel} */
-    this.modelShown = this.replay.live;
+    this.cursorModel = this.replay.live;
     /** @type {ClusterState|null} */
-    this.moment = null;
+    this.cursorState = null;
     /** The model at the cursor needs events that are being fetched. */
     this.waiting = false;
     this.refetching = false;
@@ -99,8 +99,8 @@ export class Store {
     if (message.type === "welcome") this.liveFrom = message.next;
     if (message.type === "events") this.#countLive(message, now);
     if (this.state) this.clock.observe(this.state, now);
-    if (outcome === "restarted") this.#restarted();
-    if (outcome === "grown") this.#grown();
+    if (outcome === "restarted") this.#onRestart();
+    if (outcome === "grown") this.#onGrowth();
     if (message.type === "welcome") this.#loadFirst(message.next - message.from);
     this.onChange(true);
   }
@@ -115,16 +115,16 @@ export class Store {
     this.rate.add(Math.max(end - Math.max(message.from, this.liveFrom), 0), now);
   }
 
-  #restarted() {
+  #onRestart() {
     this.modelKey = "";
     this.notice = "vizor started a new event log; now showing the new events";
     this.#rebuild();
     this.follow();
   }
 
-  #grown() {
+  #onGrowth() {
     if (this.journal.trim()) this.#rebuild();
-    else this.rows.renew(this.journal, this.passes, this.rows.seen);
+    else this.rows.refilter(this.journal, this.filter, this.rows.scannedEnd);
   }
 
   /**
@@ -132,7 +132,7 @@ export class Store {
    * @param {number} [to]
    */
   #rebuild(from, to) {
-    this.rows.renew(this.journal, this.passes, from, to);
+    this.rows.refilter(this.journal, this.filter, from, to);
     this.generation += 1;
   }
 
@@ -144,9 +144,9 @@ export class Store {
 
   // ---- history ----
 
-  /** @param {number} coming events that vizor is about to send by itself */
-  #loadFirst(coming) {
-    const missing = FIRST_LOAD - this.journal.count - coming;
+  /** @param {number} expected events that vizor is about to send by itself */
+  #loadFirst(expected) {
+    const missing = FIRST_LOAD - this.journal.count - expected;
     if (missing > 0 && this.journal.folds.size === 0) void this.loadEarlier(missing);
   }
 
@@ -190,8 +190,8 @@ export class Store {
    */
   async loadAround(n) {
     if (this.journal.has(n)) return;
-    const from = Math.max(n - MOMENT_ROWS, this.serverFirst);
-    await this.#load(from, Math.max(Math.min(n + MOMENT_ROWS, this.position), from));
+    const from = Math.max(n - CONTEXT_EVENTS, this.serverFirst);
+    await this.#load(from, Math.max(Math.min(n + CONTEXT_EVENTS, this.position), from));
   }
 
   /**
@@ -206,18 +206,18 @@ export class Store {
     try {
       const events = await fetchEvents(from, to - from);
       if (run !== this.run) return;
-      const wanted = events.filter((event) => event.n >= from && event.n < to);
-      if (wanted.length === 0 && to <= this.earliest) {
+      const inRange = events.filter((event) => event.n >= from && event.n < to);
+      if (inRange.length === 0 && to <= this.earliest) {
         this.serverFirst = Math.max(this.serverFirst, to);
       }
-      takeHistory(this, wanted);
+      addHistory(this, inRange);
       this.modelKey = "";
       this.chainKey = "";
       // What follows the new events may be a fold.
       this.#rebuild(from, to + 1);
     } catch (error) {
       this.notice = /** @type {Error} */ (error).message;
-      this.loadAfter = Date.now() + LOAD_AGAIN_MS;
+      this.loadAfter = Date.now() + LOAD_RETRY_MS;
     } finally {
       this.loading = false;
       this.onChange(true);
@@ -230,14 +230,14 @@ export class Store {
    * @param {number} count
    */
   async refetch(from, count) {
-    if (this.payloads.isLost(from)) return;
+    if (this.payloads.isUnavailable(from)) return;
     this.refetchAgain = this.refetching;
     if (this.refetching) return;
     this.refetching = true;
     try {
       for (const event of await fetchEvents(from, count)) this.payloads.put(event);
       // Asked for once: what vizor no longer has would be asked for without end.
-      if (!this.payloads.peek(from)) this.payloads.lose(from);
+      if (!this.payloads.peek(from)) this.payloads.markUnavailable(from);
       this.changed();
     } catch {
       // Rows stay without their fields; the banner tells of a lost connection.
@@ -255,15 +255,15 @@ export class Store {
    * @param {string} kind
    * @param {(before: number) => Promise<import("./types.js").ClusterEvent[]>} eventsBefore
    */
-  async learn(kind, eventsBefore) {
+  async prefetch(kind, eventsBefore) {
     const key = `${kind} ${this.run} ${this.serverFirst}`;
-    if (this.asked.has(key) || this.phase.name !== "live" || !this.hasEarlier) return;
-    this.asked.add(key);
+    if (this.prefetched.has(key) || this.phase.name !== "live" || !this.hasEarlier) return;
+    this.prefetched.add(key);
     try {
       const events = await eventsBefore(this.position);
-      events.forEach((event) => this.replay.tree.take(event));
-      const won = events.filter((event) => event.type === "role.change");
-      if (won.length > 0) this.elections = won;
+      events.forEach((event) => this.replay.tree.apply(event));
+      const elections = events.filter((event) => event.type === "role.change");
+      if (elections.length > 0) this.elections = elections;
       this.changed();
     } catch {
       // It stays unknown; the banner tells of a lost connection.
@@ -287,16 +287,16 @@ export class Store {
   get model() {
     const end = this.cursorEnd;
     const key = `${end} ${end >= this.replay.next ? "live" : ""}`;
-    if (key === this.modelKey && !this.waiting) return this.modelShown;
+    if (key === this.modelKey && !this.waiting) return this.cursorModel;
     const found = this.replay.at(end, this.journal, this.payloads);
     this.waiting = typeof found === "number";
-    if (typeof found === "number") void this.refetch(found, MOMENT_ROWS);
+    if (typeof found === "number") void this.refetch(found, CONTEXT_EVENTS);
     else {
       this.modelKey = key;
-      this.modelShown = found;
-      this.moment = null;
+      this.cursorModel = found;
+      this.cursorState = null;
     }
-    return this.modelShown;
+    return this.cursorModel;
   }
 
   /**
@@ -312,8 +312,8 @@ export class Store {
   get shownState() {
     if (this.selected < 0) return this.paused ? this.paused.state : this.latest;
     const model = this.model;
-    this.moment ??= stateOf(model, this.state);
-    return this.moment;
+    this.cursorState ??= stateOf(model, this.state);
+    return this.cursorState;
   }
 
   /** The event at the cursor and its causes, back to the first that is known. */
@@ -321,7 +321,7 @@ export class Store {
     const key = `${this.selected} ${this.journal.first}`;
     if (key === this.chainKey) return this.chainList;
     this.chainKey = key;
-    this.chainList = this.selected >= 0 ? chainOf(this.journal, this.selected) : [];
+    this.chainList = this.selected >= 0 ? causalChain(this.journal, this.selected) : [];
     return this.chainList;
   }
 
@@ -331,7 +331,7 @@ export class Store {
   }
 
   get shownRows() {
-    return this.paused ? this.rows.below(this.paused.n) : this.rows.length;
+    return this.paused ? this.rows.countBelow(this.paused.n) : this.rows.length;
   }
 
   get newRows() {
@@ -343,7 +343,7 @@ export class Store {
     if (this.paused) return;
     this.paused = { n: this.journal.end, at: now, state: this.latest };
     // What is shown must not change.
-    this.heartbeats.repeats.end();
+    this.heartbeats.repeats.reset();
     this.changed();
   }
 
@@ -362,7 +362,7 @@ export class Store {
     const parsed = parseFilter(text);
     this.filterError = parsed.error;
     if (parsed.error === "") {
-      this.passes = compileFilter(parsed, this.journal);
+      this.filter = compileFilter(parsed, this.journal);
       this.#rebuild();
     }
     this.changed();

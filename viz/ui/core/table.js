@@ -14,28 +14,28 @@ export class Rows {
   constructor() {
     this.list = new Uint32Array(4096);
     this.length = 0;
-    this.seen = 0;
+    this.scannedEnd = 0;
   }
 
   /**
    * Looks at a stretch of ordinals, for the first time or again; the other rows stay.
    * @param {Journal} journal
-   * @param {(n: number) => boolean} passes
+   * @param {(n: number) => boolean} filter
    */
-  renew(journal, passes, from = 0, to = Infinity) {
-    const after = this.list.slice(this.below(to), this.length);
-    this.length = this.below(from);
+  refilter(journal, filter, from = 0, to = Infinity) {
+    const after = this.list.slice(this.countBelow(to), this.length);
+    this.length = this.countBelow(from);
     const end = Math.min(to, journal.end);
     let n = Math.max(from, journal.first);
     while (n < end) {
       const chunk = journal.chunkOf(n);
       const stop = Math.min(end, n - (n % CHUNK_ROWS) + CHUNK_ROWS);
       for (; chunk && n < stop; n += 1) {
-        if ((chunk.flags[n % CHUNK_ROWS] ?? 0) & PRESENT && passes(n)) this.#push(n);
+        if ((chunk.flags[n % CHUNK_ROWS] ?? 0) & PRESENT && filter(n)) this.#push(n);
       }
       n = stop;
     }
-    this.seen = journal.end;
+    this.scannedEnd = journal.end;
     after.forEach((row) => this.#push(row));
   }
 
@@ -59,7 +59,7 @@ export class Rows {
    * How many rows have an ordinal below n.
    * @param {number} n
    */
-  below(n) {
+  countBelow(n) {
     let low = 0;
     let high = this.length;
     while (low < high) {
@@ -75,14 +75,14 @@ export class Rows {
  * Where the table stands. Browsers limit the height of an element, so a long table has a shorter
  * scroller: small movements count pixel by pixel, large ones (the thumb) in proportion.
  */
-export class Scroll {
+export class VirtualScroll {
   constructor() {
     this.rows = 0;
     this.rowPx = ROW_HEIGHT;
     /** Height of the open details, below row `openRow`. */
     this.openRow = -1;
     this.openHeight = 0;
-    this.shownPx = 0;
+    this.heightPx = 0;
     /** Pixels of the table above what is in view: the truth. */
     this.y = 0;
     this.lastTop = 0;
@@ -97,12 +97,12 @@ export class Scroll {
   }
 
   get yMax() {
-    return Math.max(this.total - this.shownPx, 0);
+    return Math.max(this.total - this.heightPx, 0);
   }
 
   get #ratio() {
-    const room = Math.max(this.scrollerHeight - this.shownPx, 1);
-    return Math.max(this.yMax / room, 1);
+    const range = Math.max(this.scrollerHeight - this.heightPx, 1);
+    return Math.max(this.yMax / range, 1);
   }
 
   /** The scroller's position that belongs to y. */
@@ -122,8 +122,8 @@ export class Scroll {
   scrolledTo(top) {
     const delta = top - this.lastTop;
     const mapped = this.#ratio > 1;
-    const atEdge = top <= 0 || top >= this.scrollerHeight - this.shownPx - 1;
-    if (!mapped || atEdge || Math.abs(delta) > this.shownPx * 2) this.moveTo(top * this.#ratio);
+    const atEdge = top <= 0 || top >= this.scrollerHeight - this.heightPx - 1;
+    if (!mapped || atEdge || Math.abs(delta) > this.heightPx * 2) this.moveTo(top * this.#ratio);
     else this.moveTo(this.y + delta);
     this.lastTop = top;
   }
@@ -151,8 +151,8 @@ export class Scroll {
     const top = this.yOf(row);
     const height = this.rowPx + (row === this.openRow ? this.openHeight : 0);
     if (top < this.y) this.moveTo(top);
-    else if (top + height > this.y + this.shownPx) {
-      this.moveTo(Math.min(top, top + height - this.shownPx));
+    else if (top + height > this.y + this.heightPx) {
+      this.moveTo(Math.min(top, top + height - this.heightPx));
     }
   }
 }

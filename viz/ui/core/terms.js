@@ -3,27 +3,30 @@
 // between two entries of one term is of it; and a leader's term begins right after the log that it
 // had when it won.
 
-import { whole, words } from "./schema.js";
+import { asNumber, asString } from "./schema.js";
 
 /** Clusters that were founded anew; of more, the oldest is forgotten. */
 const RUNS_MAX = 4;
 /** Of more, the lowest is forgotten. */
 const TERMS_MAX = 1024;
-const ENDS_MAX = 4096;
+const HASHES_MAX = 4096;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /** @typedef {{first: number, last: number}} Span committed entries that are known to have a term */
-/** @typedef {{last: number, before: number}} Win a new leader's last entry, and the term of that */
+/**
+ * The index and term of a new leader's last log entry when it was elected.
+ * @typedef {{last: number, lastTerm: number}} Election
+ */
 
 /** The log of one cluster, from its founding on. */
-class Run {
+class RunTerms {
   constructor() {
     /** @type {Map<number, Span>} by term */
     this.spans = new Map();
-    /** @type {Map<number, Win>} by term */
-    this.wins = new Map();
+    /** @type {Map<number, Election>} by term */
+    this.elections = new Map();
     /** Indexes of committed entries by their hash, which names the whole log up to there. */
-    this.ends = /** @type {Map<string, number>} */ (new Map());
+    this.indexByHash = /** @type {Map<string, number>} */ (new Map());
   }
 
   /**
@@ -31,7 +34,7 @@ class Run {
    * @param {number} term
    * @param {number} index
    */
-  learn(term, index) {
+  addCommitted(term, index) {
     if (term === 0 || index === 0) return;
     const span = this.spans.get(term);
     if (span) {
@@ -41,63 +44,66 @@ class Run {
     }
     this.spans.set(term, { first: index, last: index });
     if (this.spans.size > TERMS_MAX) this.spans.delete(Math.min(...this.spans.keys()));
-    this.#begin(term);
+    this.#inferFromElection(term);
   }
 
   /**
    * Of a leader whose own entry was committed, the whole log was.
    * @param {number} term
    */
-  #begin(term) {
-    const win = this.wins.get(term);
-    if (!win || win.before >= term || !this.spans.has(term)) return;
-    this.learn(term, win.last + 1);
-    this.learn(win.before, win.last);
+  #inferFromElection(term) {
+    const election = this.elections.get(term);
+    if (!election || election.lastTerm >= term || !this.spans.has(term)) return;
+    this.addCommitted(term, election.last + 1);
+    this.addCommitted(election.lastTerm, election.last);
   }
 
   /**
    * @param {number} term
-   * @param {Win} win
+   * @param {Election} election
    */
-  won(term, win) {
-    this.wins.set(term, win);
-    if (this.wins.size > TERMS_MAX) this.wins.delete(Math.min(...this.wins.keys()));
-    this.#begin(term);
+  addElection(term, election) {
+    this.elections.set(term, election);
+    if (this.elections.size > TERMS_MAX) this.elections.delete(Math.min(...this.elections.keys()));
+    this.#inferFromElection(term);
   }
 }
 
-export class Terms {
+export class TermIndex {
   constructor() {
-    /** @type {Map<string, Run>} */
+    /** @type {Map<string, RunTerms>} */
     this.runs = new Map();
   }
 
   /** @param {string} name */
-  #run(name) {
+  #getOrAddRun(name) {
     let run = this.runs.get(name);
     if (run) return run;
-    run = new Run();
+    run = new RunTerms();
     this.runs.set(name, run);
     if (this.runs.size > RUNS_MAX) this.runs.delete(this.runs.keys().next().value ?? "");
     return run;
   }
 
   /** @param {ClusterEvent} event of any time: what it tells holds at all times */
-  take(event) {
+  apply(event) {
     const d = event.d ?? {};
     switch (event.type) {
       case "commit": {
-        const run = this.#run(runOf(event));
-        if (words(d["h"]) !== "") run.ends.set(words(d["h"]), whole(d["to"]));
-        if (run.ends.size > ENDS_MAX) run.ends.delete(run.ends.keys().next().value ?? "");
-        return run.learn(whole(d["t"]), whole(d["to"]));
+        const run = this.#getOrAddRun(runOf(event));
+        if (asString(d["h"]) !== "") run.indexByHash.set(asString(d["h"]), asNumber(d["to"]));
+        if (run.indexByHash.size > HASHES_MAX) {
+          run.indexByHash.delete(run.indexByHash.keys().next().value ?? "");
+        }
+        return run.addCommitted(asNumber(d["t"]), asNumber(d["to"]));
       }
       case "snap.begin": case "snap.end": case "snap.install":
-        return this.#run(runOf(event)).learn(whole(d["term"]), whole(d["index"]));
+        return this.#getOrAddRun(runOf(event))
+          .addCommitted(asNumber(d["term"]), asNumber(d["index"]));
       case "role.change":
         if (d["to"] !== "leader") return;
-        this.#run(runOf(event)).won(whole(event.term),
-          { last: whole(d["last"]), before: whole(d["last_term"]) });
+        this.#getOrAddRun(runOf(event)).addElection(asNumber(event.term),
+          { last: asNumber(d["last"]), lastTerm: asNumber(d["last_term"]) });
     }
   }
 
@@ -107,7 +113,7 @@ export class Terms {
    * @param {number} first
    * @param {number} last
    */
-  of(node, first, last) {
+  forNode(node, first, last) {
     const run = this.runs.get(node.run);
     const found = new Array(Math.max(last - first + 1, 0)).fill(0);
     if (!run) return found;
@@ -115,13 +121,13 @@ export class Terms {
     const fill = (term, from, to) =>
       void found.fill(term, Math.max(from - first, 0), Math.max(to - first + 1, 0));
     // A node that has just started does not know how much of its log is committed.
-    const common = Math.max(node.commit, run.ends.get(node.tip) ?? 0);
-    for (const [term, span] of run.spans) fill(term, span.first, Math.min(span.last, common));
+    const committed = Math.max(node.commit, run.indexByHash.get(node.tip) ?? 0);
+    for (const [term, span] of run.spans) fill(term, span.first, Math.min(span.last, committed));
     // No entry is of a later term than its node: after one of that term all are.
     const span = run.spans.get(node.term);
-    const win = node.role === "leader" ? run.wins.get(node.term) : undefined;
-    if (win) fill(node.term, win.last + 1, node.last);
-    else if (span && span.first <= common) fill(node.term, span.first, node.last);
+    const election = node.role === "leader" ? run.elections.get(node.term) : undefined;
+    if (election) fill(node.term, election.last + 1, node.last);
+    else if (span && span.first <= committed) fill(node.term, span.first, node.last);
     return found;
   }
 }

@@ -4,7 +4,7 @@ const THEMES = ["auto", "light", "dark"];
 const THEME_KEY = "graftd-theme";
 const root = document.documentElement;
 
-export function startTheme() {
+export function initTheme() {
   let theme = null;
   try {
     theme = localStorage.getItem(THEME_KEY);
@@ -18,7 +18,7 @@ export function themeName() {
   return root.dataset["theme"] ?? "auto";
 }
 
-export function nextTheme() {
+export function cycleTheme() {
   const next = THEMES[(THEMES.indexOf(themeName()) + 1) % THEMES.length] ?? "auto";
   root.dataset["theme"] = next;
   try {

@@ -1,7 +1,7 @@
 // Times and numbers as people read them.
 
 /** @param {number} value */
-export function grouped(value) {
+export function formatCount(value) {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, ",");
 }
 
@@ -52,8 +52,8 @@ export function clockTime(ms) {
  * @param {number} now µs
  */
 export function dayTime(us, now) {
-  const [day, today] = [us, now].map((one) =>
-    new Date(one / 1000).toLocaleDateString("en-GB", { day: "numeric", month: "short" }));
+  const [day, today] = [us, now].map((time) =>
+    new Date(time / 1000).toLocaleDateString("en-GB", { day: "numeric", month: "short" }));
   return day === today ? clockTime(us / 1000) : `${day}, ${clockTime(us / 1000)}`;
 }
 
@@ -61,7 +61,7 @@ export function dayTime(us, now) {
  * "now", "3.2 s", "4 min", "2 h"
  * @param {number} ms
  */
-export function age(ms) {
+export function formatAge(ms) {
   if (ms < 1500) return "now";
   if (ms < 10_000) return `${(ms / 1000).toFixed(1)} s`;
   if (ms < 90_000) return `${Math.round(ms / 1000)} s`;
@@ -77,11 +77,11 @@ const UNITS = /** @type {const} */ ([[90e6, 1e6, "s"], [90 * 60e6, 60e6, "minute
  * "36 ms", "0.68 s", "9.1 s", "75 s", "10 minutes": as the story says it.
  * @param {number} us
  */
-export function lasting(us) {
+export function formatDuration(us) {
   if (us < 99_500) return `${Math.round(us / 1000)}\u00a0ms`;
   if (us < 9_950_000) return `${(us / 1e6).toFixed(us < 995_000 ? 2 : 1)}\u00a0s`;
-  const [, one, name] = UNITS.find(([below]) => us < below) ?? UNITS[3];
-  return `${Math.round(us / one)}\u00a0${name}`;
+  const [, unitUs, name] = UNITS.find(([below]) => us < below) ?? UNITS[3];
+  return `${Math.round(us / unitUs)}\u00a0${name}`;
 }
 
 /**
@@ -115,7 +115,7 @@ export class ServerClock {
 export class Rate {
   constructor() {
     /** @type {{at: number, count: number}[]} */
-    this.marks = [];
+    this.samples = [];
   }
 
   /**
@@ -123,31 +123,33 @@ export class Rate {
    * @param {number} now ms
    */
   add(count, now) {
-    const last = this.marks.at(-1);
+    const last = this.samples.at(-1);
     if (last && now - last.at < 100) last.count += count;
-    else this.marks.push({ at: now, count });
+    else this.samples.push({ at: now, count });
   }
 
   /** @param {number} now ms */
   perSecond(now) {
-    while (this.marks.length > 0 && now - (this.marks[0]?.at ?? now) > 2000) this.marks.shift();
-    return this.marks.reduce((sum, mark) => sum + mark.count, 0) / 2;
+    while (this.samples.length > 0 && now - (this.samples[0]?.at ?? now) > 2000) {
+      this.samples.shift();
+    }
+    return this.samples.reduce((sum, sample) => sum + sample.count, 0) / 2;
   }
 }
 
 /** A time is told when it is known that much better than it is long. */
-const PRECISE = 50;
-const AT_ONCE_US = 500;
+const PRECISION_FACTOR = 50;
+const SIMULTANEOUS_US = 500;
 
 /**
  * How long after the first row; the time itself, where the clock is too coarse to tell.
- * @param {import("./timeline.js").Row} row
- * @param {import("./timeline.js").Row|undefined} first
+ * @param {import("./timeline.js").Step} step
+ * @param {import("./timeline.js").Step|undefined} first
  */
-export function timeOf(row, first = row) {
-  const open = (row.to ?? row.at) - row.at + (first.to ?? first.at) - first.at;
-  const later = row.at - first.at;
-  const coarse = open >= AT_ONCE_US && open * PRECISE >= later;
-  if (row === first || coarse) return clockTime(row.at / 1000);
-  return later < AT_ONCE_US ? "at once" : `+${lasting(later)}`;
+export function formatStepTime(step, first = step) {
+  const uncertainty = (step.to ?? step.at) - step.at + (first.to ?? first.at) - first.at;
+  const elapsed = step.at - first.at;
+  const coarse = uncertainty >= SIMULTANEOUS_US && uncertainty * PRECISION_FACTOR >= elapsed;
+  if (step === first || coarse) return clockTime(step.at / 1000);
+  return elapsed < SIMULTANEOUS_US ? "at once" : `+${formatDuration(elapsed)}`;
 }

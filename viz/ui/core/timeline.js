@@ -1,13 +1,13 @@
 // What vizor tells in words, and where the reader stands in it: which incident is open, and at
 // which of its rows the cursor is. No sentence about what happened is made here.
 
-import { Tail } from "./tail.js";
+import { LogTail } from "./tail.js";
 
 /** @typedef {string|{t: string, ids?: string[], term?: number, strong?: boolean}} Part */
 /** @typedef {Part[]} Text a sentence or a few */
 /** @typedef {{role: string, term?: number, partitioned?: boolean, paused?: boolean}} MemberState */
 /**
- * @typedef {object} Row one station of an incident
+ * @typedef {object} Step one station of an incident
  * @property {number} at µs
  * @property {number} [to] µs: a clock that tells whole seconds knows a span only
  * @property {string} icon
@@ -32,7 +32,7 @@ import { Tail } from "./tail.js";
  * @property {Text} [cause]
  * @property {boolean} [likely] of `cause`
  * @property {MemberState[]} before
- * @property {Row[]} steps
+ * @property {Step[]} steps
  */
 /**
  * @typedef {object} Now
@@ -42,13 +42,13 @@ import { Tail } from "./tail.js";
  * @property {Text} [facts]
  * @property {MemberState[]} states
  */
-/** @typedef {{from: number, to: number, leader: string|null, term?: number}} Reign */
-/** @typedef {{from: number, to: number, text: Text}} Quiet */
+/** @typedef {{from: number, to: number, leader: string|null, term?: number}} LeaderPeriod */
+/** @typedef {{from: number, to: number, text: Text}} HealthyPeriod */
 /** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").Phase} Phase */
 
 /**
- * @typedef {object} Moment what headline and nodes show
+ * @typedef {object} Summary what headline and nodes show
  * @property {number} at µs; 0: now
  * @property {string} level
  * @property {Text[]} title
@@ -62,52 +62,52 @@ import { Tail } from "./tail.js";
 
 /** More incidents than these are not kept: the oldest go. */
 export const INCIDENTS_MAX = 200;
-const WELL = ["leader", "follower", "learner", "absent"];
+const HEALTHY_ROLES = ["leader", "follower", "learner", "absent"];
 
-export class Story {
+export class Timeline {
   constructor() {
     /** @type {string[]} */
     this.members = [];
     /** @type {Now|null} */
     this.now = null;
-    /** @type {Reign[]} */
+    /** @type {LeaderPeriod[]} */
     this.leaders = [];
     /** The newest first. @type {Incident[]} */
     this.incidents = [];
-    /** The newest first. @type {Quiet[]} */
+    /** The newest first. @type {HealthyPeriod[]} */
     this.healthy_periods = [];
     /** @type {Phase} */
     this.phase = { name: "connecting", since: 0, retryAt: 0, why: "" };
     /** What was read instead of a live cluster; empty: it is live. */
     this.source = "";
-    /** Its events, where it was read from files. @type {import("./log_upload.js").Opened|null} */
+    /** The opened log files, if any. @type {import("./log_upload.js").OpenedLogs|null} */
     this.file = null;
     /** What could not be done, or only in part. */
     this.notice = "";
     /** Whether vizor has told the story, and not only this browser's memory. */
-    this.told = false;
+    this.received = false;
     /** Whether vizor has a run that is over. */
     this.recorded = false;
     /** Whether this vizor has lessons. */
-    this.teaches = false;
+    this.hasLessons = false;
     /** How far vizor's clock is ahead of this machine's, µs. */
-    this.ahead = 0;
+    this.clockOffset = 0;
     /** @type {ClusterState|null} */
     this.state = null;
-    this.tail = new Tail();
+    this.tail = new LogTail();
     /** The incident that the reader opened; empty: the newest. */
-    this.chosen = "";
+    this.selectedId = "";
     /** The row of it that the cursor is to be at; -1: none. */
-    this.wanted = -1;
+    this.requestedStep = -1;
     /** Whether the cursor goes on by itself. */
     this.playing = false;
-    /** What an expert's view has at its cursor. @type {Moment|null} */
-    this.seen = null;
+    /** What an expert's view has at its cursor. @type {Summary|null} */
+    this.cursorSummary = null;
     /** The record that it is of, if vizor has said so. */
     this.run = "";
     this.onChange = () => {};
     /** Vizor has another record than before. */
-    this.onAnew = () => {};
+    this.onLogChange = () => {};
   }
 
   /** @param {Phase} phase */
@@ -120,17 +120,17 @@ export class Story {
   receive(message) {
     if (this.source !== "") return;
     if (message.type === "welcome") {
-      this.teaches = message.lessons === true;
+      this.hasLessons = message.lessons === true;
       this.recorded = message.recorded === true;
-      this.#greet(String(message.run ?? ""));
+      this.#setRun(String(message.run ?? ""));
       this.tail.before = Number(message.from ?? 0);
     }
     if (message.type === "story") {
       // What was only remembered may be of another record.
-      if (!this.told) this.incidents = [];
+      if (!this.received) this.incidents = [];
       this.update(message);
       this.onChange();
-    } else this.#count(message);
+    } else this.#updateState(message);
   }
 
   /**
@@ -138,9 +138,9 @@ export class Story {
    * once, and the first entry that is known.
    * @param {any} message
    */
-  #count({ type, checks, state, keyframe, events = [] }) {
+  #updateState({ type, checks, state, keyframe, events = [] }) {
     const { state: before, tail: { at } } = this;
-    this.tail.take(events);
+    this.tail.addEvents(events);
     if (type === "checks" && before) before.checks = checks;
     else if (state ?? keyframe) {
       this.state = { checks: before?.checks ?? [], ...(state ?? keyframe) };
@@ -149,55 +149,57 @@ export class Story {
   }
 
   /** @param {string} run */
-  #greet(run) {
-    const anew = this.run !== "" && run !== this.run;
+  #setRun(run) {
+    const changed = this.run !== "" && run !== this.run;
     this.run = run;
-    if (!anew) return;
+    if (!changed) return;
     this.incidents = [];
-    this.tail = new Tail();
-    this.onAnew();
+    this.tail = new LogTail();
+    this.onLogChange();
   }
 
   /**
    * The whole story, when it was asked for. News that came meanwhile are newer.
-   * @param {Partial<Story>} whole
+   * @param {Partial<Timeline>} full
    */
-  hear(whole) {
-    if (!this.told || !this.now || (whole.now?.at ?? 0) > this.now.at) return this.begin(whole);
+  mergeFetched(full) {
+    if (!this.received || !this.now || (full.now?.at ?? 0) > this.now.at) return this.replace(full);
     const known = new Set(this.incidents.map(({ id }) => id));
-    this.update({ incidents: whole.incidents?.filter(({ id }) => !known.has(id)) });
+    this.update({ incidents: full.incidents?.filter(({ id }) => !known.has(id)) });
     this.onChange();
   }
 
   /**
    * Takes what has changed: a field replaces the one before, incidents are merged.
-   * @param {Partial<Story> & {gone?: string[]}} news gone: incidents that are told no more
+   * @param {Partial<Timeline> & {gone?: string[]}} news gone: incidents that are told no more
    */
   update({ members, now, leaders, healthy_periods, incidents, gone = [] }) {
-    this.told = true;
+    this.received = true;
     if (members) this.members = members;
     if (now) {
       this.now = { ...now, title: now.title ?? [], states: now.states ?? [] };
-      this.ahead = now.at - Date.now() * 1000;
+      this.clockOffset = now.at - Date.now() * 1000;
     }
-    if (leaders) this.leaders = leaders.map((one) => ({ ...one, leader: one.leader || null }));
+    if (leaders) {
+      this.leaders = leaders.map((period) => ({ ...period, leader: period.leader || null }));
+    }
     if (healthy_periods) this.healthy_periods = healthy_periods;
     if (!incidents) return;
     const ids = new Set(gone.concat(incidents.map(({ id }) => id)));
     const others = this.incidents.filter(({ id }) => !ids.has(id));
-    this.incidents = incidents.map(completed).concat(others)
+    this.incidents = incidents.map(withDefaults).concat(others)
       .sort((a, b) => b.from - a.from).slice(0, INCIDENTS_MAX);
   }
 
   /**
    * The whole story instead of the one before.
-   * @param {Partial<Story>} whole
+   * @param {Partial<Timeline>} full
    * @param {string} [source]
    */
-  begin(whole, source = "") {
+  replace(full, source = "") {
     Object.assign(this,
       { members: [], now: null, leaders: [], incidents: [], healthy_periods: [], source });
-    this.update(whole);
+    this.update(full);
     this.onChange();
   }
 
@@ -209,79 +211,79 @@ export class Story {
   /** What vizor's clock says, µs; it stands still when the story is over. */
   get clock() {
     const last = this.now?.at ?? this.incidents[0]?.from ?? 0;
-    return this.live ? Date.now() * 1000 + this.ahead : last;
+    return this.live ? Date.now() * 1000 + this.clockOffset : last;
   }
 
   // ---- where the reader stands ----
 
   /** The incident that is shown whole: a broken rule stays open. */
   get open() {
-    const { incidents, chosen } = this;
-    return incidents.find(({ id }) => id === chosen) ??
+    const { incidents, selectedId } = this;
+    return incidents.find(({ id }) => id === selectedId) ??
       incidents.find(({ kind, to }) => kind === "invariant-violated" && to === null) ??
       incidents[0];
   }
 
   /** The row at the cursor, of the open incident; -1: the cursor is at the end. */
-  get row() {
-    const { open, chosen, wanted } = this;
-    return open?.id === chosen && wanted < open.steps.length ? wanted : -1;
+  get stepIndex() {
+    const { open, selectedId, requestedStep } = this;
+    return open?.id === selectedId && requestedStep < open.steps.length ? requestedStep : -1;
   }
 
   /**
    * @param {string} id
-   * @param {number} [row]
+   * @param {number} [stepIndex]
    */
-  choose(id, row = -1) {
-    Object.assign(this, { chosen: id, wanted: row, seen: null });
+  select(id, stepIndex = -1) {
+    Object.assign(this, { selectedId: id, requestedStep: stepIndex, cursorSummary: null });
     this.onChange();
   }
 
   /** To the end of the story. */
   follow() {
-    this.choose(this.open === this.incidents[0] ? "" : this.chosen);
+    this.select(this.open === this.incidents[0] ? "" : this.selectedId);
   }
 
   /**
    * An expert's view has moved its cursor, or has come to the end.
-   * @param {Moment|null} seen
+   * @param {Summary|null} cursorSummary
    */
-  look(seen) {
-    this.wanted = -1;
-    this.seen = seen;
+  setCursorSummary(cursorSummary) {
+    this.requestedStep = -1;
+    this.cursorSummary = cursorSummary;
     this.onChange();
   }
 
   /** The expert's views are left: the cursor goes to the row that was in force. */
-  settle() {
-    const { seen } = this;
-    if (!seen) return;
-    const open = this.#during(seen.at);
-    if (open) this.choose(open.id, rowAt(open, seen.at));
-    else this.choose("");
+  adoptCursor() {
+    const { cursorSummary } = this;
+    if (!cursorSummary) return;
+    const open = this.#incidentAt(cursorSummary.at);
+    if (open) this.select(open.id, stepIndexAt(open, cursorSummary.at));
+    else this.select("");
   }
 
   /**
    * To the next row, or the one before; within the open incident.
-   * @param {1|-1} by
+   * @param {1|-1} direction
    */
-  step(by) {
+  moveStep(direction) {
     const { open } = this;
     if (!open) return false;
-    const row = this.row + by;
-    if (row < 0 || row >= open.steps.length) return false;
-    this.choose(open.id, row);
+    const index = this.stepIndex + direction;
+    if (index < 0 || index >= open.steps.length) return false;
+    this.select(open.id, index);
     return true;
   }
 
   /**
    * To a newer incident, or an older one.
-   * @param {1|-1} by 1: an older one
+   * @param {1|-1} direction 1: an older one
    */
-  turn(by) {
+  moveIncident(direction) {
     const { open, incidents } = this;
-    const next = open && incidents[incidents.indexOf(open) + by];
-    if (next) this.choose(next.id);
+    const next = open && incidents[incidents.indexOf(open) + direction];
+    if (next) this.select(next.id);
     return Boolean(next);
   }
 
@@ -289,20 +291,22 @@ export class Story {
    * To the last thing that had happened at that time.
    * @param {number} at µs
    */
-  go(at) {
+  seek(at) {
     const incident = this.incidents.find(({ from }) => from <= at) ?? this.incidents.at(-1);
-    if (incident) this.choose(incident.id, Math.max(rowAt(incident, at), 0));
+    if (incident) this.select(incident.id, Math.max(stepIndexAt(incident, at), 0));
   }
 
   // ---- what headline and nodes show ----
 
-  /** @returns {Moment|null} null: nothing is known */
-  get moment() {
-    const { now, members, seen } = this;
-    const open = seen ? this.#during(seen.at) : this.open;
-    const row = open?.steps[seen ? rowAt(open, seen.at) : this.row];
-    if (open && row) return { ...momentOf(open, row, members), at: seen?.at ?? row.at };
-    if (seen?.at || !now || members.length === 0) return seen;
+  /** @returns {Summary|null} null: nothing is known */
+  get summary() {
+    const { now, members, cursorSummary } = this;
+    const open = cursorSummary ? this.#incidentAt(cursorSummary.at) : this.open;
+    const step = open?.steps[cursorSummary ? stepIndexAt(open, cursorSummary.at) : this.stepIndex];
+    if (open && step) {
+      return { ...summarizeStep(open, step, members), at: cursorSummary?.at ?? step.at };
+    }
+    if (cursorSummary?.at || !now || members.length === 0) return cursorSummary;
     return { likely: false, votes: [], member: "", ...now, at: 0, members,
       facts: now.facts ?? [] };
   }
@@ -311,7 +315,7 @@ export class Story {
    * The incident that was going on.
    * @param {number} at µs
    */
-  #during(at) {
+  #incidentAt(at) {
     return this.incidents.find(({ from, to }) => from <= at && at <= (to ?? Infinity));
   }
 }
@@ -321,9 +325,9 @@ export class Story {
  * @param {Incident} incident
  * @returns {Incident}
  */
-function completed({ to = null, title = [], before = [], steps = [], ...rest }) {
-  return { ...rest, to, title, before, steps: steps.map((row) =>
-    ({ ...row, member: row.member ?? "", text: row.text ?? [], states: row.states ?? [] })) };
+function withDefaults({ to = null, title = [], before = [], steps = [], ...rest }) {
+  return { ...rest, to, title, before, steps: steps.map((step) =>
+    ({ ...step, member: step.member ?? "", text: step.text ?? [], states: step.states ?? [] })) };
 }
 
 /**
@@ -331,20 +335,21 @@ function completed({ to = null, title = [], before = [], steps = [], ...rest }) 
  * @param {Incident} incident
  * @param {number} at µs
  */
-function rowAt({ steps }, at) {
-  return steps.filter((row) => row.at <= at).length - 1;
+function stepIndexAt({ steps }, at) {
+  return steps.filter((step) => step.at <= at).length - 1;
 }
 
 /**
  * @param {Incident} incident
- * @param {Row} row
+ * @param {Step} row
  * @param {string[]} members
- * @returns {Moment}
+ * @returns {Summary}
  */
-function momentOf(incident, { at, text, why = [], likely = false, ...row }, members) {
-  const well = row.states.every(({ role, partitioned, paused }) =>
-    WELL.includes(role) && !partitioned && !paused);
-  return { at, level: row.writes_unavailable ? "bad" : well ? "ok" : "warn", title: [text], members,
+function summarizeStep(incident, { at, text, why = [], likely = false, ...step }, members) {
+  const healthy = step.states.every(({ role, partitioned, paused }) =>
+    HEALTHY_ROLES.includes(role) && !partitioned && !paused);
+  return { at, level: step.writes_unavailable ? "bad" : healthy ? "ok" : "warn",
+    title: [text], members,
     facts: why.length > 0 ? why : incident.title, likely: likely && why.length > 0,
-    states: row.states, votes: row.votes ?? [], member: row.member };
+    states: step.states, votes: step.votes ?? [], member: step.member };
 }

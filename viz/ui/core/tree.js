@@ -3,9 +3,9 @@
 // agree on. From the tree follow where logs parted, and which keys and values a log leaves
 // (values.js).
 
-import { KeyNotes } from "./lease_watch_state.js";
-import { whole, words } from "./schema.js";
-import { Terms } from "./terms.js";
+import { LeaseWatchState } from "./lease_watch_state.js";
+import { asNumber, asString } from "./schema.js";
+import { TermIndex } from "./terms.js";
 
 /** At this many, the oldest entries are forgotten. */
 const ENTRIES_MAX = 50_000;
@@ -24,7 +24,7 @@ const BRANCHES_MAX = 40;
  * @property {number} n the event that brought it first
  * @property {number} at µs, of that event
  * @property {number} [rev] the store's revision behind it
- * @property {Record<string, any>} [done] what came of a transaction
+ * @property {Record<string, any>} [txnResult] what came of a transaction
  */
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -36,36 +36,36 @@ export class EntryTree {
     this.entries = new Map();
     /** Grows with every change. */
     this.version = 0;
-    this.terms = new Terms();
-    this.notes = new KeyNotes();
+    this.terms = new TermIndex();
+    this.leaseWatch = new LeaseWatchState();
   }
 
   /** @param {ClusterEvent} event */
-  take(event) {
-    this.terms.take(event);
-    this.notes.take(event);
+  apply(event) {
+    this.terms.apply(event);
+    this.leaseWatch.apply(event);
     switch (event.type) {
       case "log.append": return this.#append(event);
-      case "apply": return this.#reveal(event.d);
-      case "txn.apply": return this.#decide(event.d);
+      case "apply": return this.#setRevisions(event.d);
+      case "txn.apply": return this.#setTxnResult(event.d);
     }
   }
 
   /** @param {Record<string, any>} [d] */
-  #reveal(d) {
+  #setRevisions(d) {
     const [hashes, revisions] = [d?.["hs"], d?.["revs"]];
     if (!Array.isArray(hashes) || !Array.isArray(revisions)) return;
-    hashes.forEach((h, at) => {
-      const entry = this.entries.get(words(h));
-      if (entry) entry.rev = whole(revisions[at]);
+    hashes.forEach((h, i) => {
+      const entry = this.entries.get(asString(h));
+      if (entry) entry.rev = asNumber(revisions[i]);
     });
   }
 
   /** @param {Record<string, any>} [d] */
-  #decide(d) {
-    const entry = this.entries.get(words(d?.["h"]));
-    if (!entry || !d || entry.done) return;
-    entry.done = d;
+  #setTxnResult(d) {
+    const entry = this.entries.get(asString(d?.["h"]));
+    if (!entry || !d || entry.txnResult) return;
+    entry.txnResult = d;
     this.version += 1;
   }
 
@@ -73,13 +73,13 @@ export class EntryTree {
   #append(event) {
     const list = event.d?.["entries"];
     if (!Array.isArray(list)) return;
-    let prev = words(event.d?.["prev"]);
-    for (const one of list) {
-      const h = words(one?.h);
+    let prev = asString(event.d?.["prev"]);
+    for (const item of list) {
+      const h = asString(item?.h);
       if (h !== "" && !this.entries.has(h)) {
-        this.entries.set(h, { i: whole(one.i), t: whole(one.t), h, prev, op: words(one.op),
-          key: words(one.key), val: words(one.val), vlen: whole(one.vlen), n: event.n,
-          at: event.at });
+        this.entries.set(h, { i: asNumber(item.i), t: asNumber(item.t), h, prev,
+          op: asString(item.op), key: asString(item.key), val: asString(item.val),
+          vlen: asNumber(item.vlen), n: event.n, at: event.at });
         this.version += 1;
       }
       prev = h;
@@ -122,7 +122,7 @@ export class EntryTree {
  * @property {boolean} lost the trunk has other entries there: these can never be committed
  */
 
-/** @typedef {{trunk: Entry[], branches: Branch[], flags: Map<number, string[]>}} Forks */
+/** @typedef {{trunk: Entry[], branches: Branch[], logEnds: Map<number, string[]>}} Forks */
 
 /**
  * The committed entries are the trunk, every other end of a log is a branch.
@@ -130,53 +130,54 @@ export class EntryTree {
  * @param {number} end entries that came later are left out
  * @returns {Forks}
  */
-export function forksOf(model, end) {
+export function findForks(model, end) {
   const { tree } = model;
   let [tip, commit] = ["", 0];
   for (const node of model.nodes.values()) {
     if (node.commit > commit && node.tip !== "") [tip, commit] = [node.tip, node.commit];
   }
   const trunk = [...tree.range(tip, 0, commit).values()].reverse();
-  const main = new Set(trunk.map((entry) => entry.h));
+  const trunkHashes = new Set(trunk.map((entry) => entry.h));
   const first = trunk[0]?.i ?? 0;
   const entries = [...tree.entries.values()].filter((entry) => entry.n < end && entry.i >= first);
-  const inner = new Set(entries.map((entry) => entry.prev));
-  const leaves = entries.filter((entry) => !main.has(entry.h) && !inner.has(entry.h));
+  const parents = new Set(entries.map((entry) => entry.prev));
+  const leaves = entries.filter((entry) => !trunkHashes.has(entry.h) && !parents.has(entry.h));
   const seen = new Set();
   /** @type {Branch[]} */
   const branches = [];
   for (const leaf of leaves.slice(-BRANCHES_MAX)) {
     /** @type {Entry[]} */
     const own = [];
-    let at = /** @type {Entry|undefined} */ (leaf);
-    while (at && !main.has(at.h) && !seen.has(at.h) && at.i >= first) {
-      seen.add(at.h);
-      own.unshift(at);
-      at = tree.entries.get(at.prev);
+    let ancestor = /** @type {Entry|undefined} */ (leaf);
+    while (ancestor && !trunkHashes.has(ancestor.h) && !seen.has(ancestor.h) &&
+      ancestor.i >= first) {
+      seen.add(ancestor.h);
+      own.unshift(ancestor);
+      ancestor = tree.entries.get(ancestor.prev);
     }
     if (own.length === 0) continue;
-    const nodes = [...model.nodes].filter(([, node]) => own.some((one) => one.h === node.tip))
+    const nodes = [...model.nodes].filter(([, node]) => own.some((item) => item.h === node.tip))
       .map(([name]) => name);
     branches.push({ after: (own[0]?.i ?? 1) - 1, entries: own, nodes,
       lost: (own[0]?.i ?? 0) <= commit });
   }
-  return { trunk, branches, flags: flagsOf(model, main, trunk) };
+  return { trunk, branches, logEnds: logEndsOnTrunk(model, trunkHashes, trunk) };
 }
 
 /**
  * Which nodes' logs end on the trunk, by index.
  * @param {ClusterModel} model
- * @param {Set<string>} main
+ * @param {Set<string>} trunkHashes
  * @param {Entry[]} trunk
  */
-function flagsOf(model, main, trunk) {
+function logEndsOnTrunk(model, trunkHashes, trunk) {
   /** @type {Map<number, string[]>} */
-  const flags = new Map();
+  const logEnds = new Map();
   const indexOf = new Map(trunk.map((entry) => [entry.h, entry.i]));
   for (const [name, node] of model.nodes) {
     const i = indexOf.get(node.tip);
-    if (!main.has(node.tip) || i === undefined) continue;
-    flags.set(i, [...(flags.get(i) ?? []), name]);
+    if (!trunkHashes.has(node.tip) || i === undefined) continue;
+    logEnds.set(i, [...(logEnds.get(i) ?? []), name]);
   }
-  return flags;
+  return logEnds;
 }

@@ -9,8 +9,8 @@ import { VIEWS } from "./view_registry.js";
  * @property {string} view
  * @property {"nodes"|"flat"} mode of the table of events
  * @property {string} at the id of the event at the cursor; empty for the end
- * @property {number} near the ordinal that it had: where to look first; -1 if it is not told
- * @property {number[]} look where the views stand around the moment; empty if it is not told
+ * @property {number} ordinal the ordinal that it had: where to look first; -1 if it is not told
+ * @property {number[]} viewState where the views stand around the moment; empty if it is not told
  * @property {string} key whose values are shown
  */
 
@@ -22,14 +22,14 @@ export function readHash(hash) {
   const fields = new URLSearchParams(hash.replace(/^#/, ""));
   const view = fields.get("view") ?? "overview";
   const table = view === "flat" || view === "nodes";
-  const near = fields.get("n") ?? "";
+  const ordinal = fields.get("n") ?? "";
   return {
     filter: (fields.get("f") ?? DEFAULT_FILTER).slice(0, 500),
     view: table ? "events" : VIEWS.includes(view) ? view : "overview",
     mode: view === "flat" ? "flat" : "nodes",
     at: (fields.get("at") ?? "").slice(0, 300),
-    near: /^\d{1,10}$/.test(near) ? Number(near) : -1,
-    look: (fields.get("z") ?? "").split("_").map((part) => Number(part) || 0),
+    ordinal: /^\d{1,10}$/.test(ordinal) ? Number(ordinal) : -1,
+    viewState: (fields.get("z") ?? "").split("_").map((part) => Number(part) || 0),
     key: fields.get("key") ?? "",
   };
 }
@@ -41,12 +41,12 @@ export function readHash(hash) {
 export function writeHash(link) {
   const fields = new URLSearchParams();
   if (link.at !== "") fields.set("at", link.at);
-  if (link.at !== "" && link.near >= 0) fields.set("n", String(link.near));
+  if (link.at !== "" && link.ordinal >= 0) fields.set("n", String(link.ordinal));
   const view = link.view === "events" ? link.mode : link.view;
   if (view !== "overview") fields.set("view", view);
   if (link.filter !== DEFAULT_FILTER) fields.set("f", link.filter);
   if (link.key !== "") fields.set("key", link.key);
-  if (link.at !== "") fields.set("z", link.look.map(Math.round).join("_"));
+  if (link.at !== "") fields.set("z", link.viewState.map(Math.round).join("_"));
   const text = fields.toString().replaceAll("%2F", "/");
   return `#${text || "view=overview"}`;
 }

@@ -1,10 +1,10 @@
 // What a log leaves in the store, as far as the events of its entries tell: keys and their values,
 // what they are tied to, and who holds which lock.
 
-import { whole, words } from "./schema.js";
+import { asNumber, asString } from "./schema.js";
 
 /** Entries of a log that are looked at. */
-const LOOKED_AT_MAX = 5000;
+const SCAN_MAX = 5000;
 
 /** @typedef {import("./model.js").ClusterModel} ClusterModel */
 /** @typedef {import("./tree.js").Entry} Entry */
@@ -15,12 +15,12 @@ const LOOKED_AT_MAX = 5000;
  * @property {string} val as much as the event brought
  * @property {number} vlen
  * @property {number} lease to which the key is tied; 0: none
- * @property {boolean} gone
+ * @property {boolean} deleted
  */
 /**
  * @typedef {object} Lease
  * @property {number} id
- * @property {number} us how long it lasts without a sign of life
+ * @property {number} ttlUs how long it lasts without a sign of life
  * @property {Entry} entry that granted it
  * @property {Write[]} keys
  */
@@ -32,12 +32,12 @@ const LOOKED_AT_MAX = 5000;
 function writesOf(entry) {
   if (entry.op !== "txn") {
     const { key, val, vlen } = entry;
-    return key === "" ? [] : [{ entry, key, val, vlen, lease: 0, gone: /^del/.test(entry.op) }];
+    return key === "" ? [] : [{ entry, key, val, vlen, lease: 0, deleted: /^del/.test(entry.op) }];
   }
-  const keys = entry.done?.["keys"];
-  return !Array.isArray(keys) ? [] : keys.map((one) => ({ entry, key: words(one?.key),
-    val: words(one?.val), vlen: whole(one?.vlen), lease: whole(one?.lease),
-    gone: one?.deleted === true }));
+  const keys = entry.txnResult?.["keys"];
+  return !Array.isArray(keys) ? [] : keys.map((item) => ({ entry, key: asString(item?.key),
+    val: asString(item?.val), vlen: asNumber(item?.vlen), lease: asNumber(item?.lease),
+    deleted: item?.deleted === true }));
 }
 
 /**
@@ -46,8 +46,8 @@ function writesOf(entry) {
  * @param {string} tip
  * @param {number} last
  */
-function entriesOf(model, tip, last) {
-  return [...model.tree.range(tip, Math.max(last - LOOKED_AT_MAX, 0), last).values()];
+function appliedEntries(model, tip, last) {
+  return [...model.tree.range(tip, Math.max(last - SCAN_MAX, 0), last).values()];
 }
 
 /**
@@ -65,7 +65,7 @@ export function valuesOf(model) {
     let values = shared.get(key);
     if (!values) {
       values = new Map();
-      for (const write of entriesOf(model, node.tip, node.applied).flatMap(writesOf)) {
+      for (const write of appliedEntries(model, node.tip, node.applied).flatMap(writesOf)) {
         // From the newest to the oldest: the first one that names a key is the one that counts.
         if (!values.has(write.key)) values.set(write.key, write);
       }
@@ -80,7 +80,7 @@ export function valuesOf(model) {
  * The node that has applied most.
  * @param {ClusterModel} model
  */
-function foremost(model) {
+function mostAppliedNode(model) {
   return [...model.nodes].sort(([, a], [, b]) => b.applied - a.applied)[0];
 }
 
@@ -90,8 +90,8 @@ function foremost(model) {
  * @param {string} key
  */
 export function historyOf(model, key) {
-  const [, node] = foremost(model) ?? [];
-  return !node || key === "" ? [] : entriesOf(model, node.tip, node.applied).flatMap(writesOf)
+  const [, node] = mostAppliedNode(model) ?? [];
+  return !node || key === "" ? [] : appliedEntries(model, node.tip, node.applied).flatMap(writesOf)
     .filter((write) => write.key === key);
 }
 
@@ -102,20 +102,20 @@ export function historyOf(model, key) {
  * @returns {Lease[]}
  */
 export function leasesOf(model, values) {
-  const [name, node] = foremost(model) ?? [];
+  const [name, node] = mostAppliedNode(model) ?? [];
   if (!name || !node) return [];
   /** @type {Map<number, Lease>} */
   const leases = new Map();
-  for (const entry of entriesOf(model, node.tip, node.applied).reverse()) {
-    const { granted, revoked_leases: ended } = entry.done ?? {};
-    for (const one of Array.isArray(granted) ? granted : []) {
-      const id = whole(one?.lease);
-      leases.set(id, { id, us: whole(one?.ttl_us), entry, keys: [] });
+  for (const entry of appliedEntries(model, node.tip, node.applied).reverse()) {
+    const { granted, revoked_leases: revoked } = entry.txnResult ?? {};
+    for (const item of Array.isArray(granted) ? granted : []) {
+      const id = asNumber(item?.lease);
+      leases.set(id, { id, ttlUs: asNumber(item?.ttl_us), entry, keys: [] });
     }
-    for (const id of Array.isArray(ended) ? ended : []) leases.delete(whole(id));
+    for (const id of Array.isArray(revoked) ? revoked : []) leases.delete(asNumber(id));
   }
   for (const write of values.get(name)?.values() ?? []) {
-    if (!write.gone) leases.get(write.lease)?.keys.push(write);
+    if (!write.deleted) leases.get(write.lease)?.keys.push(write);
   }
   return [...leases.values()];
 }
@@ -126,7 +126,7 @@ export function leasesOf(model, values) {
  * @param {string} key
  * @returns {string} the name; empty for other keys
  */
-export function lockOf(key) {
+export function lockName(key) {
   return /^(.+)\/\d{6,20}$/s.exec(key)?.[1] ?? "";
 }
 
@@ -134,11 +134,11 @@ export function lockOf(key) {
  * @param {Lease[]} leases
  * @returns {Set<Write>} the keys that hold a lock
  */
-export function holdersOf(leases) {
+export function lockHolders(leases) {
   /** @type {Map<string, Write>} */
   const first = new Map();
   for (const write of leases.flatMap(({ keys }) => keys)) {
-    const name = lockOf(write.key);
+    const name = lockName(write.key);
     const before = first.get(name);
     if (name !== "" && (!before || write.entry.i < before.entry.i)) first.set(name, write);
   }
@@ -148,14 +148,14 @@ export function holdersOf(leases) {
 /** @param {Write|undefined} write */
 export function valueText(write) {
   if (!write) return "—";
-  if (write.gone) return "(deleted)";
+  if (write.deleted) return "(deleted)";
   return write.val.length < write.vlen ? `${write.val}… (${write.vlen} bytes)` : write.val;
 }
 
 // ---- as a tree ----
 
 /**
- * @typedef {object} Branch a key, or what several keys begin with
+ * @typedef {object} KeyTreeRow a key, or what several keys begin with
  * @property {string} path all of it
  * @property {string} name what it adds to the branch above it
  * @property {number} depth
@@ -165,26 +165,26 @@ export function valueText(write) {
 /**
  * Keys by what stands before each '/', where at least two share it.
  * @param {string[]} keys in their order
- * @param {Set<string>} closed branches whose keys are left out
- * @returns {Branch[]}
+ * @param {Set<string>} collapsed branches whose keys are left out
+ * @returns {KeyTreeRow[]}
  */
-export function branchesOf(keys, closed) {
+export function keyTree(keys, collapsed) {
   /** @type {Map<string, number>} */
   const counts = new Map();
   for (const key of keys) {
-    for (const path of pathsOf(key)) counts.set(path, (counts.get(path) ?? 0) + 1);
+    for (const path of prefixesOf(key)) counts.set(path, (counts.get(path) ?? 0) + 1);
   }
-  /** @type {Branch[]} */
+  /** @type {KeyTreeRow[]} */
   const branches = [];
   /** @type {string[]} */
   let open = [];
   for (const key of keys) {
-    const paths = pathsOf(key).filter((path, at, all) => {
+    const paths = prefixesOf(key).filter((path, i, all) => {
       // A branch that has one branch only, and no key, is told with that.
-      const [count = 0, next = 0] = [counts.get(path), counts.get(all[at + 1] ?? "")];
+      const [count = 0, next = 0] = [counts.get(path), counts.get(all[i + 1] ?? "")];
       return count > 1 && next < count;
     });
-    const hidden = paths.findIndex((path) => closed.has(path));
+    const hidden = paths.findIndex((path) => collapsed.has(path));
     paths.forEach((path, depth) => {
       if (open[depth] === path || (hidden !== -1 && depth > hidden)) return;
       const above = paths[depth - 1] ?? "";
@@ -203,6 +203,6 @@ export function branchesOf(keys, closed) {
  * "a/b/c" -> "a/", "a/b/"
  * @param {string} key
  */
-function pathsOf(key) {
+function prefixesOf(key) {
   return [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index + 1));
 }

@@ -16,6 +16,6 @@ export function titleOf(view) {
  * Whether an address opens one of the expert's views.
  * @param {string} hash
  */
-export function isExpert(hash) {
+export function isAdvanced(hash) {
   return /^#(?!story\b)./.test(hash);
 }

@@ -16,6 +16,6 @@ export function recordedEvents() {
 // The cluster after these events, as vizor would tell it.
 export function stateAfter(events) {
   const replay = new Replay();
-  for (const event of events) replay.take(event);
+  for (const event of events) replay.apply(event);
   return stateOf(replay.live, null);
 }

@@ -11,7 +11,7 @@ export const TABS = ["overview", "log", "events", "ring", "kv", "checks"];
  * @param {string} key
  * @param {string} text
  */
-function keyed(id, key, text) {
+function shortcutButton(id, key, text) {
   return el("button", { id, "aria-keyshortcuts": key, title: key }, text);
 }
 
@@ -43,14 +43,14 @@ function views(...names) {
  * @param {string} view
  */
 function tab(view) {
-  const at = VIEWS.indexOf(view);
-  const key = at < 9 ? at + 1 : at === VIEWS.length - 1 ? 0 : null;
+  const index = VIEWS.indexOf(view);
+  const key = index < 9 ? index + 1 : index === VIEWS.length - 1 ? 0 : null;
   return el("button", { "data-view": view, "aria-keyshortcuts": key, title: key },
     titleOf(view));
 }
 
 /** The way back, the views, and what is done with all of them. */
-function bar() {
+function tabBar() {
   const back = el("a", { class: "back" }, icon("ArrowLeft"), "Story");
   back.href = "#story";
   // Where there is no room for tabs, the menu has all views, and what else there was no room for.
@@ -66,13 +66,13 @@ function bar() {
     el("div", { class: "menu" }, ...all, ...others));
   return el("div", { class: "tab-bar" }, back,
     el("nav", { id: "tabs", "aria-label": "views" }, ...TABS.map(tab), menu),
-    el("div", { class: "buttons" }, keyed("pause", "Space", "Pause"),
-      keyed("link", "y", "Copy link"), keyed("export", "x", "Export")));
+    el("div", { class: "buttons" }, shortcutButton("pause", "Space", "Pause"),
+      shortcutButton("link", "y", "Copy link"), shortcutButton("export", "x", "Export")));
 }
 
 /** From top to bottom. Each view fills its own element. */
-export function levelOf() {
-  return el("div", { class: "expert" }, bar(), ...views("verdict"),
+export function createFrame() {
+  return el("div", { class: "expert" }, tabBar(), ...views("verdict"),
     el("ul", { id: "violations", hidden: true, "aria-label": "invariant violations" }),
     el("div", { class: "views" },
       el("div", { class: "panels" },
@@ -80,6 +80,6 @@ export function levelOf() {
         el("div", { class: "middle" }, ...views("grid", "spacetime", "forks", "keyvalues",
           "metrics", "compare", "faults"))),
       el("div", { class: "table" }, toolbar(), ...views("events"))),
-    el("div", { class: "timeline" }, ...views("scrub"), keyed("follow", "l", "following")),
+    el("div", { class: "timeline" }, ...views("scrub"), shortcutButton("follow", "l", "following")),
     ...views("help", "export"));
 }

@@ -1,11 +1,11 @@
 // The nodes: a ring for the eye, a table for the figures, and what was wrong with the input.
 
 import { bdi, el, icon, iconPath, scrollBox, setAttribute, setText, svg } from "../core/dom.js";
-import { flightsOf } from "../core/in_flight.js";
-import { nodeNames, roleWord, termColour } from "../core/roles.js";
-import { visible } from "../core/sanitize.js";
+import { messagesInFlight } from "../core/in_flight.js";
+import { nodeNames, roleLabel, termColor } from "../core/roles.js";
+import { sanitize } from "../core/sanitize.js";
 import { isReply } from "../core/schema.js";
-import { age, grouped } from "../core/time.js";
+import { formatAge, formatCount } from "../core/time.js";
 
 export const NODES_SHOWN = 16;
 const FLIGHTS_SHOWN = 40;
@@ -21,21 +21,21 @@ export class ClusterView extends HTMLElement {
   constructor() {
     super();
     this.key = "";
-    /** @type {Map<string, {mark: RingNode, row: TableRow}>} */
+    /** @type {Map<string, {ringNode: RingNode, row: TableRow}>} */
     this.nodes = new Map();
     /** @type {SVGSVGElement} */
     this.picture = svg("svg");
     this.ring = svg("g");
-    this.leads = svg("g");
+    this.leaderLines = svg("g");
     this.links = svg("g", { class: "cuts" });
     this.flights = svg("g", { class: "flights" });
     this.linksKey = "";
-    this.leadsKey = "";
+    this.leaderLinesKey = "";
     this.body = el("tbody");
     this.more = el("p", { class: "note", hidden: true });
     this.counters = el("p", { class: "note", id: "counters" });
     /** @type {(name: string) => void} */
-    this.onChoose = () => {};
+    this.onSelect = () => {};
   }
 
   connectedCallback() {
@@ -46,7 +46,7 @@ export class ClusterView extends HTMLElement {
     this.picture = svg("svg", { class: "ring", role: "img",
       "aria-label": "the nodes in a ring; the table has the same data" },
       svg("defs", {}, stripes),
-      this.leads, this.links, this.ring, this.flights);
+      this.leaderLines, this.links, this.ring, this.flights);
     const head = COLUMNS.map((name) => el("th", { scope: "col" }, name));
     this.append(
       el("h2", {}, "Cluster"), this.picture,
@@ -65,19 +65,19 @@ export class ClusterView extends HTMLElement {
     const state = store.shownState;
     const names = nodeNames(state);
     const shown = names.slice(0, NODES_SHOWN);
-    this.#place(shown);
+    this.#layOut(shown);
     const { model, cursorAt } = store;
     const at = store.selected >= 0 ? cursorAt / 1000
       : store.clock.at(store.paused ? store.paused.at : now);
-    const need = Math.floor((model.voters.length || names.length) / 2) + 1;
-    this.#drawLeads(state, shown);
+    const quorum = Math.floor((model.voters.length || names.length) / 2) + 1;
+    this.#drawLeaderLines(state, shown);
     this.#drawLinks(store);
     this.#drawFlights(store);
     for (const name of shown) {
       const node = state?.nodes[name];
       const view = this.nodes.get(name);
       if (!node || !view) continue;
-      view.mark.draw(node, model.nodes.get(name), cursorAt, need);
+      view.ringNode.draw(node, model.nodes.get(name), cursorAt, quorum);
       view.row.draw(node, at);
     }
     const hidden = names.length - shown.length;
@@ -91,16 +91,16 @@ export class ClusterView extends HTMLElement {
    * @param {import("../core/types.js").ClusterState|null} state
    * @param {string[]} names
    */
-  #drawLeads(state, names) {
+  #drawLeaderLines(state, names) {
     const leader = state?.leader ?? "";
-    const led = names.filter((name) => name !== leader && state?.nodes[name]?.alive === "up" &&
-      state.nodes[name]?.leader === leader);
-    const key = JSON.stringify([this.key, leader, led]);
-    if (key === this.leadsKey) return;
-    this.leadsKey = key;
-    const from = this.nodes.get(leader)?.mark;
-    this.leads.replaceChildren(...led.flatMap((name) => {
-      const to = this.nodes.get(name)?.mark;
+    const followers = names.filter((name) => name !== leader &&
+      state?.nodes[name]?.alive === "up" && state.nodes[name]?.leader === leader);
+    const key = JSON.stringify([this.key, leader, followers]);
+    if (key === this.leaderLinesKey) return;
+    this.leaderLinesKey = key;
+    const from = this.nodes.get(leader)?.ringNode;
+    this.leaderLines.replaceChildren(...followers.flatMap((name) => {
+      const to = this.nodes.get(name)?.ringNode;
       return from && to
         ? [svg("line", { class: "orbit", x1: from.x, y1: from.y, x2: to.x, y2: to.y })] : [];
     }));
@@ -108,15 +108,15 @@ export class ClusterView extends HTMLElement {
 
   /** @param {Store} store */
   #drawLinks(store) {
-    const links = store.model.cutLinks().slice(0, 120);
+    const links = store.model.faultyLinks().slice(0, 120);
     const key = JSON.stringify([this.key, links.map(([a, b, fault]) => [a, b, fault.id])]);
     if (key === this.linksKey) return;
     this.linksKey = key;
     this.links.replaceChildren(...links.flatMap(([from, to, fault]) => {
-      const [a, b] = [this.nodes.get(from)?.mark, this.nodes.get(to)?.mark];
+      const [a, b] = [this.nodes.get(from)?.ringNode, this.nodes.get(to)?.ringNode];
       if (!a || !b) return [];
       return [svg("line", { class: "cut", x1: a.x, y1: a.y, x2: b.x, y2: b.y },
-        svg("title", {}, visible(fault.text, 60)))];
+        svg("title", {}, sanitize(fault.text, 60)))];
     }));
   }
 
@@ -125,56 +125,56 @@ export class ClusterView extends HTMLElement {
    * @param {Store} store
    */
   #drawFlights(store) {
-    const marks = flightsOf(store).slice(0, FLIGHTS_SHOWN).flatMap((flight) => {
-      const [a, b] = [this.nodes.get(flight.from)?.mark, this.nodes.get(flight.to)?.mark];
+    const marks = messagesInFlight(store).slice(0, FLIGHTS_SHOWN).flatMap((flight) => {
+      const [a, b] = [this.nodes.get(flight.from)?.ringNode, this.nodes.get(flight.to)?.ringNode];
       if (!a || !b) return [];
       // From edge to edge, a little to the right of the line: the two directions do not cover.
       const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
       const [ux, uy] = [(b.x - a.x) / length, (b.y - a.y) / length];
-      const way = a.size + flight.share * Math.max(length - a.size - b.size, 0);
-      const [x, y] = [a.x + ux * way - uy * 6, a.y + uy * way + ux * 6];
-      const look = flight.lost ? "lost" : isReply(flight.kind) ? "answer"
+      const distance = a.size + flight.progress * Math.max(length - a.size - b.size, 0);
+      const [x, y] = [a.x + ux * distance - uy * 6, a.y + uy * distance + ux * 6];
+      const style = flight.lost ? "lost" : isReply(flight.kind) ? "answer"
         : /Vote/.test(flight.kind) ? "vote" : flight.hb ? "beat" : "entries";
-      const title = svg("title", {}, visible(`${flight.kind} ${flight.from} → ${flight.to}`, 80));
+      const title = svg("title", {}, sanitize(`${flight.kind} ${flight.from} → ${flight.to}`, 80));
       const shape = flight.lost ? svg("path", { d: "M-4-4 4 4M4-4-4 4" })
         : svg("path", { d: "M5 0A5 5 0 1 1-5 0 5 5 0 1 1 5 0M-5 0h-9" });
       shape.append(title);
       const angle = (Math.atan2(uy, ux) * 180) / Math.PI;
       const transform = `translate(${x.toFixed(1)} ${y.toFixed(1)}) rotate(${angle.toFixed(0)})`;
-      return [svg("g", { class: `flight ${look}`, "data-n": flight.n, transform }, shape)];
+      return [svg("g", { class: `flight ${style}`, "data-n": flight.n, transform }, shape)];
     });
-    const some = marks.length > 0 || this.flights.childElementCount > 0;
-    if (some) this.flights.replaceChildren(...marks);
+    const changed = marks.length > 0 || this.flights.childElementCount > 0;
+    if (changed) this.flights.replaceChildren(...marks);
   }
 
   /** @param {string[]} names */
-  #place(names) {
+  #layOut(names) {
     const key = JSON.stringify(names);
     if (key === this.key) return;
     this.key = key;
     this.nodes.clear();
-    names.forEach((name, at) => {
-      const mark = new RingNode(name, at, names.length);
+    names.forEach((name, i) => {
+      const ringNode = new RingNode(name, i, names.length);
       const row = new TableRow(name);
-      mark.element.addEventListener("click", () => this.onChoose(name));
-      row.button.addEventListener("click", () => this.onChoose(name));
-      this.nodes.set(name, { mark, row });
+      ringNode.element.addEventListener("click", () => this.onSelect(name));
+      row.button.addEventListener("click", () => this.onSelect(name));
+      this.nodes.set(name, { ringNode, row });
     });
     const views = [...this.nodes.values()];
-    const lowest = Math.max(...views.map(({ mark }) => mark.y + mark.size), RING.y);
+    const lowest = Math.max(...views.map(({ ringNode }) => ringNode.y + ringNode.size), RING.y);
     setAttribute(this.picture, "viewBox", `0 0 ${RING.width} ${Math.ceil(lowest) + BELOW_PX}`);
-    this.ring.replaceChildren(...views.map((view) => view.mark.element));
+    this.ring.replaceChildren(...views.map((view) => view.ringNode.element));
     this.body.replaceChildren(...views.map((view) => view.row.element));
   }
 
   /** @param {Store} store */
   #drawCounters(store) {
-    const told = store.shownState?.counters ?? {};
-    const parts = Object.entries(told);
+    const counters = store.shownState?.counters ?? {};
+    const parts = Object.entries(counters);
     if (store.unreadable > 0) parts.push(["unreadable messages", store.unreadable]);
     const bad = parts.some(([name, count]) => name !== "events" && name !== "late" && count);
     const text = parts
-      .map(([name, count]) => `${visible(name, 40)} ${grouped(count)}`).join(" · ");
+      .map(([name, count]) => `${sanitize(name, 40)} ${formatCount(count)}`).join(" · ");
     if (this.counters.dataset["text"] === text) return;
     this.counters.dataset["text"] = text;
     this.counters.replaceChildren(
@@ -205,44 +205,44 @@ class RingNode {
       transform: `rotate(-90 ${this.x} ${this.y})` });
     this.hatch = svg("circle", { class: "hatching", cx: this.x, cy: this.y, r: this.size });
     this.term = svg("text", { class: "term", x: this.x, "text-anchor": "middle" });
-    this.sign = svg("path", { class: "sign" });
+    this.icon = svg("path", { class: "sign" });
     this.title = svg("title");
-    const away = this.size + 11;
+    const labelOffset = this.size + 11;
     const anchor = cos > 0.3 ? "start" : cos < -0.3 ? "end" : "middle";
-    const x = this.x + away * cos;
+    const x = this.x + labelOffset * cos;
     const edge = this.y + this.size * sin;
     const y = sin > 0.5 ? edge + 16 : sin < -0.5 ? edge - 19 : this.y - 2;
-    this.name = svg("text", { class: "name", x, y, "text-anchor": anchor }, visible(name, 14));
+    this.name = svg("text", { class: "name", x, y, "text-anchor": anchor }, sanitize(name, 14));
     this.note = svg("text", { class: "note", x, y: y + 13, "text-anchor": anchor });
-    this.element = svg("g", { "data-node": visible(name) },
-      this.title, this.timer, this.circle, this.hatch, this.term, this.sign, this.name, this.note);
+    this.element = svg("g", { "data-node": sanitize(name) },
+      this.title, this.timer, this.circle, this.hatch, this.term, this.icon, this.name, this.note);
   }
 
   /**
    * @param {NodeState} node
    * @param {import("../core/model.js").NodeModel|undefined} model
    * @param {number} at µs, the cursor
-   * @param {number} need votes of a quorum
+   * @param {number} quorum votes of a quorum
    */
-  draw(node, model, at, need) {
+  draw(node, model, at, quorum) {
     this.#drawTimer(node, model, at);
-    const runs = node.role.endsWith("candidate") && node.alive === "up";
-    const votes = runs && model ? `${model.votes.length} of ${need} votes` : "";
-    const leads = node.role === "leader" && node.alive === "up";
-    const crowned = leads && this.size > 15;
-    setAttribute(this.element, "data-role", visible(node.role));
-    setAttribute(this.element, "data-alive", visible(node.alive));
+    const isCandidate = node.role.endsWith("candidate") && node.alive === "up";
+    const votes = isCandidate && model ? `${model.votes.length} of ${quorum} votes` : "";
+    const isLeader = node.role === "leader" && node.alive === "up";
+    const crowned = isLeader && this.size > 15;
+    setAttribute(this.element, "data-role", sanitize(node.role));
+    setAttribute(this.element, "data-alive", sanitize(node.alive));
     setAttribute(this.element, "data-term", node.term);
-    setAttribute(this.element, "class", `ring-node t${termColour(node.term)}`);
+    setAttribute(this.element, "class", `ring-node t${termColor(node.term)}`);
     setAttribute(this.circle, "r", node.role === "learner" ? this.size * 0.75 : this.size);
     setAttribute(this.term, "y", this.y + (crowned ? -1 : 4.5));
     setText(this.term, node.term > 0 ? `T${node.term}` : "–");
-    setText(this.note, votes || `${roleWord(node)} · c${grouped(node.commit)}`);
-    setText(this.title, this.#story(node));
-    setAttribute(this.sign, "d", crowned ? iconPath("crown")
+    setText(this.note, votes || `${roleLabel(node)} · c${formatCount(node.commit)}`);
+    setText(this.title, this.#tooltip(node));
+    setAttribute(this.icon, "d", crowned ? iconPath("crown")
       : node.alive === "stopped" ? "M0 0l16 16M16 0 0 16" : "M0 0");
     const shift = `translate(${this.x - 8} ${this.y + (crowned ? 4 : -8)})`;
-    setAttribute(this.sign, "transform", shift);
+    setAttribute(this.icon, "transform", shift);
   }
 
   /**
@@ -252,18 +252,18 @@ class RingNode {
    * @param {number} at
    */
   #drawTimer(node, model, at) {
-    const runs = model && model.timerUs > 0 && node.role !== "leader" && node.alive === "up";
-    const left = runs ? Math.max(1 - (at - model.timerAt) / model.timerUs, 0) : 0;
-    const around = 2 * Math.PI * (this.size + 5);
-    const dashes = `${(left * around).toFixed(1)} ${around.toFixed(1)}`;
+    const running = model && model.timerUs > 0 && node.role !== "leader" && node.alive === "up";
+    const left = running ? Math.max(1 - (at - model.timerAt) / model.timerUs, 0) : 0;
+    const circumference = 2 * Math.PI * (this.size + 5);
+    const dashes = `${(left * circumference).toFixed(1)} ${circumference.toFixed(1)}`;
     setAttribute(this.timer, "stroke-dasharray", dashes);
     setAttribute(this.timer, "class", left > 0 ? "timer" : "timer none");
   }
 
   /** @param {NodeState} node */
-  #story(node) {
-    const told = node.inferred ? " (inferred from its logs)" : "";
-    return `${node.role}, ${node.alive}, term ${node.term}, committed ${node.commit}${told}`;
+  #tooltip(node) {
+    const suffix = node.inferred ? " (inferred from its logs)" : "";
+    return `${node.role}, ${node.alive}, term ${node.term}, committed ${node.commit}${suffix}`;
   }
 }
 
@@ -290,13 +290,13 @@ class TableRow {
    * @param {number} now µs of the server
    */
   draw(node, now) {
-    const seen = node.last_seen ? age(now - node.last_seen / 1000) : "–";
+    const seen = node.last_seen ? formatAge(now - node.last_seen / 1000) : "–";
     const texts = [
-      roleWord(node), ...[node.term, node.commit, node.applied, node.last].map(grouped),
+      roleLabel(node), ...[node.term, node.commit, node.applied, node.last].map(formatCount),
       node.alive === "up" ? "now" : seen,
     ];
-    this.cells.forEach((cell, at) => setText(cell, texts[at] ?? ""));
-    setAttribute(this.swatch, "class", `swatch t${termColour(node.term)}`);
+    this.cells.forEach((cell, i) => setText(cell, texts[i] ?? ""));
+    setAttribute(this.swatch, "class", `swatch t${termColor(node.term)}`);
     setAttribute(this.element, "class", `is-${node.alive} role-${node.role}`);
   }
 }

@@ -1,15 +1,15 @@
 // This run beside another one, as vizor tells it.
 
 import { bdi, el, muted, panelHead, scrollBox, setText } from "../core/dom.js";
-import { ask } from "../core/payloads.js";
-import { roomOf } from "../core/paint.js";
+import { fetchJson } from "../core/payloads.js";
+import { sizeOf } from "../core/paint.js";
 
 /** @typedef {{what: string, one: string, other: string, id: string, same: boolean}} Row */
 
 export class CompareView extends HTMLElement {
   constructor() {
     super();
-    this.asked = false;
+    this.requested = false;
     this.summary = muted();
     this.table = el("table", { class: "values" });
   }
@@ -20,9 +20,9 @@ export class CompareView extends HTMLElement {
   }
 
   draw() {
-    if (this.asked || roomOf(this).width === 0) return;
-    this.asked = true;
-    ask("compare").then((told) => this.#show(told),
+    if (this.requested || sizeOf(this).width === 0) return;
+    this.requested = true;
+    fetchJson("compare").then((result) => this.#show(result),
       ({ message }) => setText(this.summary, message));
   }
 

@@ -9,29 +9,29 @@ import { nodeNames } from "../core/roles.js";
 /** @type {Record<string, string>} */
 const ROLES = { leader: "leader", follower: "follower", learner: "learner", candidate: "candidate",
   "pre-candidate": "candidate" };
-const CUTS = ["isolate", "partition"];
+const PARTITION_FAULTS = ["isolate", "partition"];
 
 /** @param {ClusterState} state */
 function membersOf(state) {
-  const cut = state.faults.filter(({ kind }) => CUTS.includes(kind))
+  const partitioned = state.faults.filter(({ kind }) => PARTITION_FAULTS.includes(kind))
     .flatMap(({ nodes = [] }) => nodes);
   return nodeNames(state).map((name) => {
     const { role = "", term = 0, alive } = state.nodes[name] ?? {};
-    const is = alive === "up" ? ROLES[role] ?? "unknown" : "down";
-    return { role: is, term, partitioned: cut.includes(name) };
+    const shownRole = alive === "up" ? ROLES[role] ?? "unknown" : "down";
+    return { role: shownRole, term, partitioned: partitioned.includes(name) };
   });
 }
 
 /**
  * @param {Store} store
- * @returns {import("../core/timeline.js").Moment|null}
+ * @returns {import("../core/timeline.js").Summary|null}
  */
-export function momentOf(store) {
+export function summarizeCursor(store) {
   const state = store.shownState;
   const members = nodeNames(state);
   if (!state || members.length === 0) return null;
-  const [lead = "", ...rest] = state.verdict.text.split(" · ");
+  const [headline = "", ...rest] = state.verdict.text.split(" · ");
   return { at: store.selected >= 0 || store.paused ? store.cursorAt : 0, level: state.verdict.level,
-    title: [[`${lead}.`]], facts: [rest.join(" · ")], likely: false, members,
+    title: [[`${headline}.`]], facts: [rest.join(" · ")], likely: false, members,
     states: membersOf(state), votes: [], member: "" };
 }

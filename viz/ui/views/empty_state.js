@@ -2,7 +2,7 @@
 
 import { EXAMPLE } from "../core/example.js";
 import { el } from "../core/dom.js";
-import { Story } from "../core/timeline.js";
+import { Timeline } from "../core/timeline.js";
 import { copyText } from "./copy.js";
 import { legend } from "./incident_diagram.js";
 
@@ -20,33 +20,33 @@ export function copyable(line) {
  * @param {string} text
  * @param {...Node} rest
  */
-function way(title, text, ...rest) {
+function startOption(title, text, ...rest) {
   return el("section", {}, el("h2", {}, title), el("p", {}, text), ...rest);
 }
 
-export class FirstView extends HTMLElement {
+export class EmptyStateView extends HTMLElement {
   connectedCallback() {
-    const story = new Story();
-    const journey = document.createElement("vizor-journey");
-    const example = /** @type {import("./incident.js").JourneyView} */ (journey);
+    const timeline = new Timeline();
+    const element = document.createElement("vizor-journey");
+    const example = /** @type {import("./incident.js").IncidentsView} */ (element);
     example.heading = "Example: a leader failover";
-    story.begin(EXAMPLE, "an example");
-    story.onChange = () => example.draw(story, 0);
-    example.onChoose = (id, row) => story.choose(id, row);
+    timeline.replace(EXAMPLE, "an example");
+    timeline.onChange = () => example.draw(timeline, 0);
+    example.onSelect = (id, stepIndex) => timeline.select(id, stepIndex);
     this.append(
       el("div", { class: "ways" },
-        way("Analyze your logs",
+        startOption("Analyze your logs",
           "From graftd, etcd, Consul, Nomad or Vault. Files are sent only to this vizor.",
           el("button", { class: "drop", "aria-keyshortcuts": "o" }, el("b", {}, "Drop files here"),
             "or choose them")),
-        way("Watch your cluster",
+        startOption("Watch your cluster",
           "Start each node with one more flag. It appears here within a second.",
           copyable(`graftd node -id node0 -vizor ${location.origin} ~/graftd/node0`)),
-        way("See how Raft works",
+        startOption("See how Raft works",
           "Five short lessons on a simulated cluster. Stop the leader and see what " +
           "happens.", copyable(LESSONS_COMMAND))),
-      el("div", { class: "columns" }, journey, el("aside", { "aria-label": "diagram legend" },
+      el("div", { class: "columns" }, element, el("aside", { "aria-label": "diagram legend" },
         el("h2", { class: "part" }, "Legend"), legend())));
-    example.draw(story, 0);
+    example.draw(timeline, 0);
   }
 }

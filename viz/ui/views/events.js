@@ -4,11 +4,11 @@
 import { el, setAttribute, setText } from "../core/dom.js";
 import { hidesRoutine } from "../core/filter.js";
 import { nodeNames } from "../core/roles.js";
-import { roomOf } from "../core/paint.js";
-import { jsonOf, visible } from "../core/sanitize.js";
-import { Scroll } from "../core/table.js";
-import { clamp, clockTime, grouped } from "../core/time.js";
-import { Details } from "./inspector.js";
+import { sizeOf } from "../core/paint.js";
+import { formatJson, sanitize } from "../core/sanitize.js";
+import { VirtualScroll } from "../core/table.js";
+import { clamp, clockTime, formatCount } from "../core/time.js";
+import { EventDetails } from "./inspector.js";
 import { copyText } from "./copy.js";
 import { RowView } from "./row.js";
 import { NODES_SHOWN } from "./cluster.js";
@@ -23,7 +23,7 @@ const SIDE_PX = 160;
 const LAST_PX = 443;
 /** Beside a sentence in the overview, and of one of its letters. */
 const BESIDE_PX = 252;
-const LETTER_PX = 7.3;
+const CHAR_PX = 7.3;
 /** Narrower columns cannot be told apart: then the table is flat. */
 const COLUMN_MIN_PX = 60;
 const COLUMN_MAX_PX = 240;
@@ -40,17 +40,17 @@ const EARLIER_PX = 400;
 export class EventsView extends HTMLElement {
   constructor() {
     super();
-    this.place = new Scroll();
+    this.viewport = new VirtualScroll();
     /** @type {RowView[]} */
     this.pool = [];
-    this.details = new Details(() => this.copySelected(null));
+    this.details = new EventDetails(() => this.copySelected(null));
     this.head = el("div", { class: "row head", role: "row" });
     this.lanes = el("div", { class: "lanes", "aria-hidden": "true" });
-    this.nothing = el("p", { class: "nothing muted", hidden: true },
+    this.emptyMessage = el("p", { class: "nothing muted", hidden: true },
       "No events match this filter. Press / to change it.");
     this.spacer = el("div", { class: "spacer" });
     this.layer = el("div", { class: "layer", role: "presentation" },
-      this.lanes, this.nothing, this.details.element);
+      this.lanes, this.emptyMessage, this.details.element);
     this.scroller = el("div", { class: "scroller", role: "rowgroup", tabindex: 0 },
       this.layer, this.spacer);
     this.grid = el("div",
@@ -60,7 +60,7 @@ export class EventsView extends HTMLElement {
     this.pauseNote = el("span", { class: "pause-note", id: "pause-note" });
     this.headKey = "";
     this.generation = 0;
-    this.topRow = { n: -1, offset: 0 };
+    this.anchor = { n: -1, offset: 0 };
     /** Told by start(), before anything else. */
     this.store = /** @type {Store} */ ({});
     /** @type {string[]} */
@@ -81,7 +81,7 @@ export class EventsView extends HTMLElement {
     this.append(head, this.grid);
     this.scroller.addEventListener("scroll", () => this.#onScroll());
     this.scroller.addEventListener("wheel", (wheel) => {
-      if (wheel.deltaY < 0 && this.place.yMax > 0) store.pause(Date.now());
+      if (wheel.deltaY < 0 && this.viewport.yMax > 0) store.pause(Date.now());
     }, { passive: true });
     this.layer.addEventListener("click", (click) => this.#onClick(click));
     new ResizeObserver(() => {
@@ -93,17 +93,17 @@ export class EventsView extends HTMLElement {
   #onScroll() {
     const { store } = this;
     const top = this.scroller.scrollTop;
-    if (Math.abs(top - this.place.lastTop) < 1) return;
-    if (this.scroller.clientHeight !== this.place.shownPx) {
+    if (Math.abs(top - this.viewport.lastTop) < 1) return;
+    if (this.scroller.clientHeight !== this.viewport.heightPx) {
       // Not the user: the room changed, and the browser moved the scroller to fit.
       this.resized = true;
       return store.changed();
     }
     // The rows have moved since the last picture: where it was scrolled to are others by now.
     if (this.generation !== store.generation) return this.draw(store);
-    this.place.scrolledTo(top);
-    if (this.place.y < this.place.yMax - this.place.rowPx / 2) store.pause(Date.now());
-    this.#remember();
+    this.viewport.scrolledTo(top);
+    if (this.viewport.y < this.viewport.yMax - this.viewport.rowPx / 2) store.pause(Date.now());
+    this.#saveAnchor();
     // Nothing else has moved; browsers tell this once a frame, before they paint it.
     this.draw(store);
   }
@@ -125,8 +125,8 @@ export class EventsView extends HTMLElement {
     else {
       this.store.select(n, !(this.store.selected === n && this.store.open), Date.now());
       this.#measure(this.store);
-      this.place.reveal(this.store.rows.below(n));
-      this.#remember();
+      this.viewport.reveal(this.store.rows.countBelow(n));
+      this.#saveAnchor();
       this.onSelected();
     }
   }
@@ -136,27 +136,27 @@ export class EventsView extends HTMLElement {
    * @param {number} n
    */
   show(n) {
-    if (this.place.shownPx === 0) return;
+    if (this.viewport.heightPx === 0) return;
     this.#measure(this.store);
-    const row = this.store.rows.below(n);
-    const y = this.place.yOf(row) - this.place.y;
-    if (y < 0 || y > this.place.shownPx - this.place.rowPx) {
+    const row = this.store.rows.countBelow(n);
+    const y = this.viewport.yOf(row) - this.viewport.y;
+    if (y < 0 || y > this.viewport.heightPx - this.viewport.rowPx) {
       // Whole pixels: letters between two are blurred.
-      this.place.moveTo(Math.round(this.place.yOf(row) - this.place.shownPx * 0.4));
+      this.viewport.moveTo(Math.round(this.viewport.yOf(row) - this.viewport.heightPx * 0.4));
     }
-    this.place.reveal(row);
-    this.#remember();
+    this.viewport.reveal(row);
+    this.#saveAnchor();
   }
 
   /** How far below the upper edge the event at the cursor is, px. */
   get offset() {
-    return this.place.yOf(this.store.rows.below(this.store.cursor)) - this.place.y;
+    return this.viewport.yOf(this.store.rows.countBelow(this.store.cursor)) - this.viewport.y;
   }
 
   set offset(px) {
     this.#measure(this.store);
-    this.place.moveTo(this.place.y + this.offset - px);
-    this.#remember();
+    this.viewport.moveTo(this.viewport.y + this.offset - px);
+    this.#saveAnchor();
     this.store.changed();
   }
 
@@ -172,42 +172,43 @@ export class EventsView extends HTMLElement {
     const store = this.store;
     if (store.shownRows === 0) return;
     const last = store.shownRows - 1;
-    const from = store.selected >= 0 ? store.rows.below(store.selected)
-      : Math.min(this.place.firstRow + Math.floor(this.place.shownPx / this.place.rowPx), last + 1);
-    this.#choose(clamp(from + by, 0, last));
+    const from = store.selected >= 0 ? store.rows.countBelow(store.selected)
+      : Math.min(this.viewport.firstRow +
+        Math.floor(this.viewport.heightPx / this.viewport.rowPx), last + 1);
+    this.#selectRow(clamp(from + by, 0, last));
   }
 
   page() {
-    return Math.max(Math.floor(this.place.shownPx / this.place.rowPx) - 1, 1);
+    return Math.max(Math.floor(this.viewport.heightPx / this.viewport.rowPx) - 1, 1);
   }
 
   first() {
     const store = this.store;
-    const atTop = store.selected >= 0 && store.rows.below(store.selected) === 0;
+    const atTop = store.selected >= 0 && store.rows.countBelow(store.selected) === 0;
     if (atTop && store.hasEarlier) void store.loadEarlier();
-    this.#choose(0);
+    this.#selectRow(0);
   }
 
   last() {
-    this.#choose(this.store.shownRows - 1);
+    this.#selectRow(this.store.shownRows - 1);
   }
 
   /** @param {number} row */
-  #choose(row) {
+  #selectRow(row) {
     const store = this.store;
     const n = store.rows.at(row);
     if (n < 0) return;
     store.select(n, store.open && !store.journal.folds.has(n), Date.now());
     this.#measure(store);
-    this.place.reveal(row);
-    this.#remember();
+    this.viewport.reveal(row);
+    this.#saveAnchor();
     this.onSelected();
   }
 
   /** @param {HTMLElement|null} button */
   copySelected(button) {
     const event = this.store.payloads.get(this.store.selected);
-    if (event) void copyText(jsonOf(event), button);
+    if (event) void copyText(formatJson(event), button);
   }
 
   // ---- drawing ----
@@ -217,15 +218,16 @@ export class EventsView extends HTMLElement {
     this.#drawHead(store);
     if (this.resized) this.#resize();
     this.#measure(store);
-    this.#keepPlace(store);
-    if (store.paused) this.place.moveTo(this.place.y);
-    else this.place.moveTo(this.place.yMax);
+    this.#restoreAnchor(store);
+    if (store.paused) this.viewport.moveTo(this.viewport.y);
+    else this.viewport.moveTo(this.viewport.yMax);
     this.#drawRows(store);
     this.#drawSummary(store);
     this.#moveScroller();
-    const nearTop = store.paused && this.place.y < EARLIER_PX && this.place.yMax > EARLIER_PX;
+    const nearTop = store.paused && this.viewport.y < EARLIER_PX && this.viewport.yMax > EARLIER_PX;
     // Of a quiet cluster the newest events may be heartbeats only.
-    const empty = this.place.yMax === 0 && store.journal.count < FILL_MAX && this.place.shownPx > 0;
+    const empty = this.viewport.yMax === 0 && store.journal.count < FILL_MAX &&
+      this.viewport.heightPx > 0;
     if ((nearTop || empty) && store.mayLoadEarlier(Date.now())) {
       void store.loadEarlier(EARLIER_ROWS);
     }
@@ -233,12 +235,12 @@ export class EventsView extends HTMLElement {
 
   #resize() {
     this.resized = false;
-    this.place.shownPx = this.scroller.clientHeight;
+    this.viewport.heightPx = this.scroller.clientHeight;
     // The layer lies over the spacer: it takes room in view, but none in the scroller.
-    this.layer.style.height = `${this.place.shownPx}px`;
-    this.layer.style.marginBottom = `-${this.place.shownPx}px`;
-    const need = Math.ceil(this.place.shownPx / this.place.rowPx) + 2;
-    while (this.pool.length < need) {
+    this.layer.style.height = `${this.viewport.heightPx}px`;
+    this.layer.style.marginBottom = `-${this.viewport.heightPx}px`;
+    const needed = Math.ceil(this.viewport.heightPx / this.viewport.rowPx) + 2;
+    while (this.pool.length < needed) {
       const row = new RowView(this.pool.length);
       this.pool.push(row);
       this.layer.append(row.element);
@@ -249,20 +251,20 @@ export class EventsView extends HTMLElement {
   #drawHead(store) {
     const names = [...new Set([...nodeNames(store.shownState), ...store.journal.nodes.list])];
     this.columns = names.filter((name) => name !== "").slice(0, NODES_SHOWN);
-    const room = roomOf(this.scroller).width - SIDE_PX - LAST_PX;
-    const width = Math.min(Math.floor(room / Math.max(this.columns.length, 1)), COLUMN_MAX_PX);
+    const available = sizeOf(this.scroller).width - SIDE_PX - LAST_PX;
+    const width = Math.min(Math.floor(available / Math.max(this.columns.length, 1)), COLUMN_MAX_PX);
     this.flat = store.mode === "flat" || store.view === "overview" || width < COLUMN_MIN_PX;
     const tall = innerWidth < TALL_BELOW_PX;
     const key = JSON.stringify([this.flat, width, tall, this.columns]);
     if (key === this.headKey) return;
     this.headKey = key;
-    this.place.rowPx = tall ? TALL_PX : ROW_PX;
+    this.viewport.rowPx = tall ? TALL_PX : ROW_PX;
     this.grid.classList.toggle("tall", tall);
     this.resized = true;
     const cell = (/** @type {string} */ text) => el("span", { role: "columnheader" }, text);
     const titles = this.flat ? ["node", "what happened"] : this.columns;
     this.head.replaceChildren(cell("time"), cell("term"),
-      ...titles.map((title) => cell(visible(title, 24))));
+      ...titles.map((title) => cell(sanitize(title, 24))));
     this.lanes.replaceChildren(...(this.flat ? [] : this.columns.map(() => el("span"))));
     this.grid.classList.toggle("flat", this.flat);
     this.columnPx = this.flat ? 0 : width;
@@ -272,94 +274,99 @@ export class EventsView extends HTMLElement {
 
   /** @param {Store} store */
   #measure(store) {
-    this.place.rows = store.shownRows;
-    const row = store.open ? store.rows.below(store.selected) : -1;
+    this.viewport.rows = store.shownRows;
+    const row = store.open ? store.rows.countBelow(store.selected) : -1;
     if (row >= 0 && store.rows.at(row) === store.selected) {
       this.details.show(store.selected, store.payloads.get(store.selected));
-      this.place.openRow = row;
-      this.place.openHeight = this.details.height;
+      this.viewport.openRow = row;
+      this.viewport.openHeight = this.details.height;
     } else {
       this.details.hide();
-      this.place.openRow = -1;
-      this.place.openHeight = 0;
+      this.viewport.openRow = -1;
+      this.viewport.openHeight = 0;
     }
   }
 
   /** Which event stands at the top: it shall stay there when rows come or go above it. */
-  #remember() {
-    const row = this.place.firstRow;
-    this.topRow = {
+  #saveAnchor() {
+    const row = this.viewport.firstRow;
+    this.anchor = {
       n: this.store.rows.at(row),
-      offset: this.place.y - this.place.yOf(row),
+      offset: this.viewport.y - this.viewport.yOf(row),
     };
   }
 
   /** @param {Store} store */
-  #keepPlace(store) {
-    if (this.generation !== store.generation && store.paused && this.topRow.n >= 0) {
-      this.place.moveTo(this.place.yOf(store.rows.below(this.topRow.n)) + this.topRow.offset);
+  #restoreAnchor(store) {
+    if (this.generation !== store.generation && store.paused && this.anchor.n >= 0) {
+      this.viewport.moveTo(this.viewport.yOf(store.rows.countBelow(this.anchor.n)) +
+        this.anchor.offset);
     }
     this.generation = store.generation;
-    if (!store.paused) this.topRow.n = -1;
+    if (!store.paused) this.anchor.n = -1;
   }
 
   #moveScroller() {
-    const height = `${this.place.scrollerHeight}px`;
+    const height = `${this.viewport.scrollerHeight}px`;
     if (this.spacer.style.height !== height) this.spacer.style.height = height;
-    const top = Math.round(this.place.top);
-    if (Math.abs(top - this.place.lastTop) < 1) return;
+    const top = Math.round(this.viewport.top);
+    if (Math.abs(top - this.viewport.lastTop) < 1) return;
     this.scroller.scrollTop = top;
-    this.place.lastTop = this.scroller.scrollTop;
+    this.viewport.lastTop = this.scroller.scrollTop;
   }
 
   /** @param {Store} store */
   #drawRows(store) {
-    const first = this.place.firstRow;
+    const first = this.viewport.firstRow;
     const chain = new Set(store.chain);
     const hides = hidesRoutine(store.filterText);
     const others = nodeNames(store.shownState).length - 1;
     // As in style.css: what the browser need not cut off, it paints with the rest.
-    const fits = store.view === "overview" && innerWidth >= TALL_BELOW_PX
-      ? (roomOf(this.scroller).width - BESIDE_PX) / LETTER_PX : NaN;
+    const maxChars = store.view === "overview" && innerWidth >= TALL_BELOW_PX
+      ? (sizeOf(this.scroller).width - BESIDE_PX) / CHAR_PX : NaN;
     let missing = -1;
     let active = "";
     let bottom = 0;
-    this.pool.forEach((view, at) => {
-      const row = first + at;
-      const n = row < this.place.rows ? store.rows.at(row) : -1;
+    this.pool.forEach((view, i) => {
+      const row = first + i;
+      const n = row < this.viewport.rows ? store.rows.at(row) : -1;
       const shown = n >= 0 ? store.journal.row(n) : null;
       if (!shown) return view.hide();
       const fold = store.journal.folds.get(n);
       const event = store.payloads.get(n);
-      if (!event && !fold && missing < 0 && !store.payloads.isLost(n)) missing = n;
+      if (!event && !fold && missing < 0 && !store.payloads.isUnavailable(n)) missing = n;
       view.others = others;
-      view.fill(shown, event, fold, hides ? store.journal.repeated.get(n) : undefined, fits);
+      view.fill(shown, event, fold, hides ? store.journal.repeated.get(n) : undefined, maxChars);
       const indent = Math.max(this.columns.indexOf(shown.node), 0) * this.columnPx;
-      const y = this.place.yOf(row) - this.place.y;
-      view.put(y - bottom, n === store.selected, indent, chain.has(n));
-      bottom = y + this.place.rowPx;
+      const y = this.viewport.yOf(row) - this.viewport.y;
+      view.position(y - bottom, n === store.selected, indent, chain.has(n));
+      bottom = y + this.viewport.rowPx;
       if (n === store.selected) active = view.element.id;
     });
-    if (this.place.openRow >= 0) {
-      this.details.put(this.place.yOf(this.place.openRow) + this.place.rowPx - this.place.y);
+    if (this.viewport.openRow >= 0) {
+      this.details.moveTo(this.viewport.yOf(this.viewport.openRow) +
+        this.viewport.rowPx - this.viewport.y);
     }
     setAttribute(this.grid, "aria-activedescendant", active || null);
-    setAttribute(this.grid, "aria-rowcount", this.place.rows);
+    setAttribute(this.grid, "aria-rowcount", this.viewport.rows);
     if (missing >= 0 && store.phase.name === "live") void store.refetch(missing, REFETCH_ROWS);
   }
 
   /** @param {Store} store */
   #drawSummary(store) {
     const { journal } = store;
-    const parts = [`${grouped(store.shownRows)} of ${grouped(journal.count + journal.folds.size)}`];
+    const parts =
+      [`${formatCount(store.shownRows)} of ${formatCount(journal.count + journal.folds.size)}`];
     if (hidesRoutine(store.filterText) && journal.routine > 0) {
-      parts.push(`${grouped(journal.routine)} heartbeats hidden`);
+      parts.push(`${formatCount(journal.routine)} heartbeats hidden`);
     }
     if (store.loading) parts.push("loading earlier …");
-    else if (store.hasEarlier) parts.push(`${grouped(store.earliest - store.serverFirst)} earlier`);
+    else if (store.hasEarlier) {
+      parts.push(`${formatCount(store.earliest - store.serverFirst)} earlier`);
+    }
     setText(this.summary, parts.join(" · "));
     setText(this.pauseNote, pauseText(store));
-    this.nothing.hidden = store.shownRows > 0 || journal.count === 0;
+    this.emptyMessage.hidden = store.shownRows > 0 || journal.count === 0;
   }
 }
 
@@ -369,5 +376,5 @@ function pauseText(store) {
   if (!paused) return "";
   const since = `paused at ${clockTime(paused.at)}`;
   if (!state || state.verdict.text === paused.state?.verdict.text) return since;
-  return `${since}; now: ${visible(state.verdict.text, 300)}`;
+  return `${since}; now: ${sanitize(state.verdict.text, 300)}`;
 }

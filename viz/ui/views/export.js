@@ -1,10 +1,10 @@
 // The dialog by "x": which form, and the file is handed to the browser.
 
-import { byId, dialogOf, el, muted, setText, toggleDialog } from "../core/dom.js";
-import { toLines, toPage, toShiviz } from "../core/files.js";
-import { checked, fetchEvents, FETCH_MAX } from "../core/payloads.js";
-import { story } from "../core/shell.js";
-import { grouped } from "../core/time.js";
+import { byId, createDialog, el, muted, setText, toggleDialog } from "../core/dom.js";
+import { toLines, toStandaloneHtml, toShiviz } from "../core/files.js";
+import { fetchOk, fetchEvents, FETCH_MAX } from "../core/payloads.js";
+import { timeline } from "../core/shell.js";
+import { formatCount } from "../core/time.js";
 
 const EVENTS_MAX = 100_000;
 
@@ -24,13 +24,14 @@ export class ExportView extends HTMLElement {
       button.addEventListener("click", () => void this.#run(action));
       return el("p", { class: "choice" }, button, muted(text));
     };
-    this.dialog = dialogOf("Export",
+    this.dialog = createDialog("Export",
       choice("NDJSON", "one event per line; drop the file on this page to open it",
-        async () => save("graftd.ndjson", "application/x-ndjson", toLines(await this.#events()))),
+        async () => save("graftd.ndjson", "application/x-ndjson",
+          toLines(await this.#fetchEvents()))),
       choice("HTML", "the events and the web UI in one file",
-        async () => save("graftd.html", "text/html", await this.#page())),
+        async () => save("graftd.html", "text/html", await this.#buildHtml())),
       choice("ShiViz", "two lines per event, with vector clocks",
-        async () => save("graftd.shiviz.log", "text/plain", toShiviz(await this.#events()))),
+        async () => save("graftd.shiviz.log", "text/plain", toShiviz(await this.#fetchEvents()))),
       this.note);
   }
 
@@ -45,7 +46,7 @@ export class ExportView extends HTMLElement {
   toggle(store, link) {
     this.store = store;
     this.link = link;
-    setText(this.note, `${grouped(store.journal.count)} events are loaded.`);
+    setText(this.note, `${formatCount(store.journal.count)} events are loaded.`);
     toggleDialog(this.dialog);
   }
 
@@ -59,7 +60,7 @@ export class ExportView extends HTMLElement {
   }
 
   /** What is loaded, the newest if it is too much. */
-  async #events() {
+  async #fetchEvents() {
     const { store } = this;
     if (!store) return [];
     const first = Math.max(store.journal.first, store.journal.end - EVENTS_MAX);
@@ -68,20 +69,20 @@ export class ExportView extends HTMLElement {
     for (let from = first; from < store.journal.end; from += FETCH_MAX) {
       all.push(...await fetchEvents(from, Math.min(FETCH_MAX, store.journal.end - from)));
     }
-    setText(this.note, `${grouped(all.length)} events were exported.`);
+    setText(this.note, `${formatCount(all.length)} events were exported.`);
     return all;
   }
 
-  async #page() {
-    const read = async (/** @type {string} */ path) => (await checked(path)).text();
+  async #buildHtml() {
+    const read = async (/** @type {string} */ path) => (await fetchOk(path)).text();
     if (byId("record")) throw new Error("this is already an export; copy the file instead");
     const script = await read("whole.js").catch(() => {
       throw new Error("HTML export is unavailable when vizor runs with -assets");
     });
     const style = await read("style.css") + await read("advanced.css");
-    const { members, now, leaders, incidents, healthy_periods } = story;
-    return toPage(await read("index.html"), style, script, await this.#events(), this.link,
-      this.store?.state, { members, now, leaders, incidents, healthy_periods });
+    const { members, now, leaders, incidents, healthy_periods } = timeline;
+    return toStandaloneHtml(await read("index.html"), style, script, await this.#fetchEvents(),
+      this.link, this.store?.state, { members, now, leaders, incidents, healthy_periods });
   }
 }
 
@@ -91,12 +92,12 @@ export class ExportView extends HTMLElement {
  * @param {string} text
  */
 function save(name, type, text) {
-  const address = URL.createObjectURL(new Blob([text], { type }));
+  const url = URL.createObjectURL(new Blob([text], { type }));
   const link = el("a", { hidden: true });
-  link.href = address;
+  link.href = url;
   link.download = name;
   document.body.append(link);
   link.click();
   link.remove();
-  setTimeout(() => URL.revokeObjectURL(address), 10_000);
+  setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }

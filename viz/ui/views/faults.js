@@ -2,9 +2,9 @@
 // With -allow-chaos the page can make faults, too (chaos.js).
 
 import { bdi, el, icon, muted, panelHead, scrollBox, setText } from "../core/dom.js";
-import { roomOf } from "../core/paint.js";
+import { sizeOf } from "../core/paint.js";
 import { FAULT } from "../core/schema.js";
-import { grouped, timeOfDay } from "../core/time.js";
+import { formatCount, timeOfDay } from "../core/time.js";
 import { copyText } from "./copy.js";
 
 const EVENTS_SHOWN = 100;
@@ -16,28 +16,28 @@ export class FaultsView extends HTMLElement {
     super();
     this.key = "";
     this.summary = muted();
-    this.force = el("ul", { class: "faults" });
-    this.past = el("ul", { class: "faults" });
-    this.how = el("p", { class: "note" });
+    this.activeList = el("ul", { class: "faults" });
+    this.historyList = el("ul", { class: "faults" });
+    this.hint = el("p", { class: "note" });
   }
 
   connectedCallback() {
     const line = `graftd chaos isolate -on node:127.0.0.1:11000 -for 10s -vizor ${location.origin}`;
     const copy = el("button", { class: "small" }, "Copy");
     copy.addEventListener("click", () => void copyText(line, copy));
-    this.how.append("To partition a node for ten seconds (it must run with -chaos): ",
+    this.hint.append("To partition a node for ten seconds (it must run with -chaos): ",
       el("code", {}, line), " ", copy);
     const chaos = document.createElement("vizor-chaos");
     chaos.hidden = true;
     this.append(panelHead("Faults", this.summary), chaos,
-      scrollBox("faults-box", "faults, starts and stops", el("div", {}, this.force, this.how,
-        el("h3", {}, "Faults, starts and stops"), this.past)));
+      scrollBox("faults-box", "faults, starts and stops", el("div", {}, this.activeList, this.hint,
+        el("h3", {}, "Faults, starts and stops"), this.historyList)));
   }
 
   /** @param {Store} store */
   draw(store) {
-    if (roomOf(this).width === 0) return;
-    this.how.hidden = store.commands;
+    if (sizeOf(this).width === 0) return;
+    this.hint.hidden = store.commands;
     const faults = store.shownState?.faults ?? [];
     const { journal } = store;
     const last = journal.nearest(store.cursorEnd, -1, FAULT);
@@ -45,8 +45,8 @@ export class FaultsView extends HTMLElement {
     if (key === this.key) return;
     this.key = key;
     setText(this.summary, faults.length === 0 ? "none active"
-      : `${grouped(faults.length)} active`);
-    this.force.replaceChildren(...faults.map(({ kind, nodes = [], text }) =>
+      : `${formatCount(faults.length)} active`);
+    this.activeList.replaceChildren(...faults.map(({ kind, nodes = [], text }) =>
       el("li", { class: "note-warn" }, icon("bolt"), bdi(text || `${kind} on ${nodes}`, 200))));
     const items = [];
     for (let n = store.cursorEnd; items.length < EVENTS_SHOWN;) {
@@ -57,7 +57,7 @@ export class FaultsView extends HTMLElement {
         el("button", { class: "plain", "data-n": n }, icon(row.kind.icon),
           bdi(row.text.startsWith(row.node) ? row.text : `${row.node} ${row.text}`, 200))));
     }
-    this.past.replaceChildren(...(items.length > 0 ? items
+    this.historyList.replaceChildren(...(items.length > 0 ? items
       : [el("li", { class: "muted" }, "none in the loaded events")]));
   }
 }

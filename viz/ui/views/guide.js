@@ -1,6 +1,6 @@
 // By "?" on the first screen: how the journey is read, and the keys.
 
-import { dialogOf, el } from "../core/dom.js";
+import { createDialog, el } from "../core/dom.js";
 import { copyable, LESSONS_COMMAND } from "./empty_state.js";
 import { legend } from "./incident_diagram.js";
 
@@ -17,18 +17,18 @@ t theme: auto, light, dark
 ? this help
 `.trim().split("\n");
 
-export function guide() {
+export function legendDialog() {
   const rows = KEYS.flatMap((line) => {
     const [, keys = "", text = ""] = /^(. [–→] ?.?|.) (.+)$/.exec(line) ?? [];
     return [el("dt", {}, ...keys.trim().split(" ").map((key) =>
       (key === "–" ? "to " : el("kbd", {}, key)))), el("dd", {}, text)];
   });
-  return dialogOf("Legend", legend(), el("h2", { class: "part" }, "Shortcuts"),
+  return createDialog("Legend", legend(), el("h2", { class: "part" }, "Shortcuts"),
     el("dl", {}, ...rows));
 }
 
-export function lessons() {
-  return dialogOf("Learn Raft",
+export function lessonsDialog() {
+  return createDialog("Learn Raft",
     el("p", {}, "Five short lessons on a simulated cluster: stop the leader and " +
       "see what happens. They need no network and no other program. Start them in a terminal:"),
     copyable(LESSONS_COMMAND));

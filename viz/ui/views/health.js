@@ -2,230 +2,239 @@
 // one that leads, and moves when leadership does.
 
 import { el, icon, iconPath, setAttribute, setIcon, setText, svg } from "../core/dom.js";
-import { termColour } from "../core/roles.js";
-import { visible } from "../core/sanitize.js";
-import { shortened } from "./incident_diagram.js";
-import { headline, plain, reasons } from "./rich_text.js";
+import { termColor } from "../core/roles.js";
+import { sanitize } from "../core/sanitize.js";
+import { shortenNames } from "./incident_diagram.js";
+import { renderHeadline, plainText, renderReason } from "./rich_text.js";
 
 /** With more members, those that only follow are one disc, and of those that are not well many. */
-const SEATS_MAX = 9;
-const FEW = 5;
+const BADGES_MAX = 9;
+const COMPACT_ABOVE = 5;
 /** Letters that have room below a disc, where there are few, and many. */
-const LETTERS = [13, 7];
-const LONG = 64;
+const NAME_CHARS = [13, 7];
+const LONG_HEADLINE_CHARS = 64;
 /** @type {Record<string, string>} */
-const SIGNS = { ok: "check", warn: "warn", bad: "cross" };
+const LEVEL_ICONS = { ok: "check", warn: "warn", bad: "cross" };
 /** @type {Record<string, string>} */
-const WORDS = { leader: "leader", follower: "follower", learner: "learner", candidate: "candidate",
-  down: "down", unknown: "unknown" };
+const ROLE_LABELS = { leader: "leader", follower: "follower", learner: "learner",
+  candidate: "candidate", down: "down", unknown: "unknown" };
 
-/** @typedef {import("../core/timeline.js").Moment} Moment */
+/** @typedef {import("../core/timeline.js").Summary} Summary */
 /** @typedef {import("../core/timeline.js").MemberState} MemberState */
-/** @typedef {{name: string, short: string, state: MemberState, word: string, more: number}} Seat */
+/**
+ * @typedef {object} Badge A circle that represents one member, or a group of members.
+ * @property {string} name The member's name; empty for a group.
+ * @property {string} short The displayed name.
+ * @property {MemberState} state
+ * @property {string} status The label below the name.
+ * @property {number} more The size of the group; 0 for a single member.
+ */
 
 /** @param {MemberState} state */
-function wordOf({ role, partitioned, paused }) {
-  return partitioned ? "partitioned" : paused ? "paused" : WORDS[role] ?? "";
+function statusLabel({ role, partitioned, paused }) {
+  return partitioned ? "partitioned" : paused ? "paused" : ROLE_LABELS[role] ?? "";
 }
 
 /**
  * One disc for several that are not well.
- * @param {Seat[]} seats
- * @returns {Seat}
+ * @param {Badge[]} badges
+ * @returns {Badge}
  */
-function together(seats) {
-  const [word = "", ...others] = new Set(seats.map((seat) => seat.word));
-  return { name: "", short: `${seats.length} others`, state: { role: "unknown" },
-    word: others.length > 0 ? "unhealthy" : word, more: seats.length };
+function mergeBadges(badges) {
+  const [status = "", ...others] = new Set(badges.map((badge) => badge.status));
+  return { name: "", short: `${badges.length} others`, state: { role: "unknown" },
+    status: others.length > 0 ? "unhealthy" : status, more: badges.length };
 }
 
 /**
  * Who has a disc. Who is no member at that moment has none.
- * @param {Moment} moment
+ * @param {Summary} moment
  * @param {string} leader
- * @returns {Seat[]}
+ * @returns {Badge[]}
  */
-function seatsOf({ members, states }, leader) {
+function badgesOf({ members, states }, leader) {
   const all = members
-    .map((name, at) => ({ name, state: states[at] ?? { role: "absent" }, more: 0 }))
+    .map((name, i) => ({ name, state: states[i] ?? { role: "absent" }, more: 0 }))
     .filter(({ state }) => state.role !== "absent");
-  const letters = LETTERS[all.length > FEW ? 1 : 0] ?? 0;
+  const maxChars = NAME_CHARS[all.length > COMPACT_ABOVE ? 1 : 0] ?? 0;
   const names = all.map(({ name }) => name);
-  const short = names.every((name) => name.length <= letters) ? names : shortened(names);
-  const seats = all.map((seat, at) =>
-    ({ ...seat, short: visible(short[at], 2 * letters), word: wordOf(seat.state) }));
-  if (seats.length <= SEATS_MAX) return seats;
-  const [leads, others] = parted(seats, ({ name }) => name === leader);
-  const [plainly, unwell] = parted(others, ({ state }) =>
+  const short = names.every((name) => name.length <= maxChars) ? names : shortenNames(names);
+  const badges = all.map((badge, i) =>
+    ({ ...badge, short: sanitize(short[i], 2 * maxChars), status: statusLabel(badge.state) }));
+  if (badges.length <= BADGES_MAX) return badges;
+  const [leaders, others] = partition(badges, ({ name }) => name === leader);
+  const [healthy, unhealthy] = partition(others, ({ state }) =>
     ["follower", "learner"].includes(state.role) && !state.partitioned && !state.paused);
-  const [one] = plainly;
-  const more = plainly.length;
-  const follow = one ? [{ ...one, name: "", short: `${more} follow`, word: "", more }] : [];
-  const room = SEATS_MAX - leads.length - follow.length;
-  const folded = unwell.length > room ? unwell.slice(room - 1) : [];
-  return [...seats.filter((seat) => !plainly.includes(seat) && !folded.includes(seat)),
-    ...(folded.length > 0 ? [together(folded)] : []), ...follow];
+  const [first] = healthy;
+  const more = healthy.length;
+  const followerBadges =
+    first ? [{ ...first, name: "", short: `${more} follow`, status: "", more }] : [];
+  const slots = BADGES_MAX - leaders.length - followerBadges.length;
+  const folded = unhealthy.length > slots ? unhealthy.slice(slots - 1) : [];
+  return [...badges.filter((badge) => !healthy.includes(badge) && !folded.includes(badge)),
+    ...(folded.length > 0 ? [mergeBadges(folded)] : []), ...followerBadges];
 }
 
 /**
  * Those that are so, and those that are not.
  * @template T
  * @param {T[]} all
- * @param {(one: T) => boolean} isSo
+ * @param {(item: T) => boolean} predicate
  * @returns {[T[], T[]]}
  */
-function parted(all, isSo) {
-  return [all.filter(isSo), all.filter((one) => !isSo(one))];
+function partition(all, predicate) {
+  return [all.filter(predicate), all.filter((item) => !predicate(item))];
 }
 
 /**
  * Who leads: of two that believe it, the one in the later term.
- * @param {Moment} moment
+ * @param {Summary} moment
  */
 export function leaderOf({ members, states }) {
-  const leads = states.map(({ role, term = 0 }) => (role === "leader" ? term : -1));
-  const top = Math.max(...leads);
-  return top < 0 ? "" : members[leads.indexOf(top)] ?? "";
+  const terms = states.map(({ role, term = 0 }) => (role === "leader" ? term : -1));
+  const top = Math.max(...terms);
+  return top < 0 ? "" : members[terms.indexOf(top)] ?? "";
 }
 
-class SeatView {
+class BadgeView {
   constructor() {
     this.number = el("i");
     this.name = el("b");
-    this.word = el("small");
+    this.status = el("small");
     this.stale = svg("svg", { class: "stale", viewBox: "0 0 16 16", "aria-hidden": "true" },
       svg("path", { d: iconPath("crown") }));
     this.disc = el("span", { class: "disc" }, this.number, this.stale);
-    this.element = el("li", {}, this.disc, this.name, this.word);
+    this.element = el("li", {}, this.disc, this.name, this.status);
   }
 
   /**
-   * @param {Seat} seat
+   * @param {Badge} seat
    * @param {string} leader
    */
-  draw({ name, short, state, word, more }, leader) {
+  draw({ name, short, state, status, more }, leader) {
     const { role, term = 0, partitioned, paused } = state;
     const isStale = role === "leader" && name !== leader;
     const off = role === "down" || role === "unknown";
-    const look = ["seat", `t${termColour(term)}`, role === "leader" && !isStale && "is-leader",
+    const classes = ["seat", `t${termColor(term)}`, role === "leader" && !isStale && "is-leader",
       role === "candidate" && "asks", off && "off", partitioned && "is-cut", paused && "still"];
-    setAttribute(this.element, "class", look.filter(Boolean).join(" "));
-    setAttribute(this.element, "title", name && name !== short ? visible(name) : null);
-    setAttribute(this.element, "data-member", visible(name));
+    setAttribute(this.element, "class", classes.filter(Boolean).join(" "));
+    setAttribute(this.element, "title", name && name !== short ? sanitize(name) : null);
+    setAttribute(this.element, "data-member", sanitize(name));
     this.stale.classList.toggle("shown", isStale);
     const known = role !== "unknown" && term > 0;
     if (role === "down") this.number.replaceChildren(icon("cross"));
     else setText(this.number, more > 0 ? `+${more}` : known ? String(term) : "?");
     setText(this.name, short);
-    setText(this.word, word);
+    setText(this.status, status);
   }
 
   /** Where the middle of the disc is, px. */
-  get centre() {
+  get center() {
     return this.element.offsetLeft + this.element.offsetWidth / 2;
   }
 }
 
-export class NowView extends HTMLElement {
+export class HealthView extends HTMLElement {
   constructor() {
     super();
     this.key = "";
-    this.sign = icon("clock");
+    this.icon = icon("clock");
     this.head = el("h1", { id: "headline" });
     this.facts = el("p", { class: "facts" });
-    this.seats = el("ul", { class: "seats", "aria-label": "the nodes" });
+    this.badges = el("ul", { class: "seats", "aria-label": "the nodes" });
     this.crown = svg("svg", { class: "crown", viewBox: "0 0 16 16" },
       svg("path", { d: iconPath("crown") }));
-    this.over = el("div", { class: "over", "aria-hidden": "true" });
-    /** @type {SeatView[]} */
+    this.overlay = el("div", { class: "over", "aria-hidden": "true" });
+    /** @type {BadgeView[]} */
     this.pool = [];
   }
 
   connectedCallback() {
-    const stage = el("div", { class: "stage" }, this.seats, this.over);
+    const stage = el("div", { class: "stage" }, this.badges, this.overlay);
     this.replaceChildren(el("div", {}, this.head, this.facts), stage);
-    new ResizeObserver(() => this.#place()).observe(this.seats);
+    new ResizeObserver(() => this.#placeOverlay()).observe(this.badges);
   }
 
   /**
-   * @param {Moment|null} moment
-   * @param {string} waiting what is said while nothing is known
+   * @param {Summary|null} summary
+   * @param {string} placeholder what is said while nothing is known
    */
-  draw(moment, waiting) {
-    const key = JSON.stringify([moment, waiting]);
+  draw(summary, placeholder) {
+    const key = JSON.stringify([summary, placeholder]);
     if (key === this.key) return;
     this.key = key;
-    const leader = moment ? leaderOf(moment) : "";
-    const texts = moment?.title ?? [[waiting]];
-    setAttribute(this.head, "data-leader", leader ? visible(leader) : null);
-    setAttribute(this.head, "class", texts.map(plain).join(" ").length > LONG ? "long" : null);
-    const level = moment?.level ?? "";
-    setIcon(this.sign, SIGNS[level] ?? "clock");
-    setAttribute(this.sign, "class", `icon sign level-${SIGNS[level] ? level : "wait"}`);
-    this.head.replaceChildren(level ? this.sign : "", ...headline(texts));
-    this.facts.replaceChildren(...reasons(moment?.facts, moment?.likely));
-    this.#seat(moment, leader);
+    const leader = summary ? leaderOf(summary) : "";
+    const texts = summary?.title ?? [[placeholder]];
+    setAttribute(this.head, "data-leader", leader ? sanitize(leader) : null);
+    setAttribute(this.head, "class",
+      texts.map(plainText).join(" ").length > LONG_HEADLINE_CHARS ? "long" : null);
+    const level = summary?.level ?? "";
+    setIcon(this.icon, LEVEL_ICONS[level] ?? "clock");
+    setAttribute(this.icon, "class", `icon sign level-${LEVEL_ICONS[level] ? level : "wait"}`);
+    this.head.replaceChildren(level ? this.icon : "", ...renderHeadline(texts));
+    this.facts.replaceChildren(...renderReason(summary?.facts, summary?.likely));
+    this.#drawBadges(summary, leader);
   }
 
   /**
-   * @param {Moment|null} moment
+   * @param {Summary|null} summary
    * @param {string} leader
    */
-  #seat(moment, leader) {
-    const seats = moment ? seatsOf(moment, leader) : [];
-    while (this.pool.length < seats.length) this.pool.push(new SeatView());
-    const shown = this.pool.slice(0, seats.length);
-    shown.forEach((view, at) => view.draw(/** @type {Seat} */ (seats[at]), leader));
-    if (this.seats.childElementCount !== seats.length) {
-      this.seats.replaceChildren(...shown.map((view) => view.element));
+  #drawBadges(summary, leader) {
+    const badges = summary ? badgesOf(summary, leader) : [];
+    while (this.pool.length < badges.length) this.pool.push(new BadgeView());
+    const shown = this.pool.slice(0, badges.length);
+    shown.forEach((view, i) => view.draw(/** @type {Badge} */ (badges[i]), leader));
+    if (this.badges.childElementCount !== badges.length) {
+      this.badges.replaceChildren(...shown.map((view) => view.element));
     }
-    this.seats.classList.toggle("many", seats.length > FEW);
-    this.seats.style.setProperty("--n", String(seats.length));
-    this.moment = moment;
+    this.badges.classList.toggle("many", badges.length > COMPACT_ABOVE);
+    this.badges.style.setProperty("--n", String(badges.length));
+    this.summary = summary;
     // Nobody is found at a disc that stands for several.
-    this.names = seats.map(({ name, more }) => (more > 0 ? null : name));
+    this.names = badges.map(({ name, more }) => (more > 0 ? null : name));
     this.leader = this.names.indexOf(leader);
-    this.#place();
+    this.#placeOverlay();
   }
 
   /** The crown to its place, and what is on its way between the nodes. */
-  #place() {
-    const { moment, leader = -1, pool, names = [] } = this;
-    const seat = leader < 0 ? undefined : pool[leader];
+  #placeOverlay() {
+    const { summary, leader = -1, pool, names = [] } = this;
+    const badge = leader < 0 ? undefined : pool[leader];
     // Where there was none, it appears; from one that led it moves.
     const moves = this.crown.classList.contains("shown");
-    this.crown.classList.toggle("shown", seat !== undefined);
+    this.crown.classList.toggle("shown", badge !== undefined);
     this.crown.classList.toggle("moves", moves);
-    if (!this.over.contains(this.crown)) this.over.append(this.crown);
-    const flying = [];
-    if (seat && moment) {
-      const { offsetTop } = seat.element;
-      this.crown.style.transform = `translate(${seat.centre}px, ${offsetTop}px)`;
-      flying.push(...pool.slice(0, names.length).filter(({ element }) =>
-        element !== seat.element && element.offsetTop === offsetTop &&
-        !element.matches(".off, .is-cut")).map((other) => ball("pulse", seat, other)));
+    if (!this.overlay.contains(this.crown)) this.overlay.append(this.crown);
+    const markers = [];
+    if (badge && summary) {
+      const { offsetTop } = badge.element;
+      this.crown.style.transform = `translate(${badge.center}px, ${offsetTop}px)`;
+      markers.push(...pool.slice(0, names.length).filter(({ element }) =>
+        element !== badge.element && element.offsetTop === offsetTop &&
+        !element.matches(".off, .is-cut")).map((other) => messageMarker("pulse", badge, other)));
     }
-    const asker = moment ? pool[names.indexOf(moment.member)] : undefined;
-    for (const [name, yes] of moment?.votes ?? []) {
+    const candidate = summary ? pool[names.indexOf(summary.member)] : undefined;
+    for (const [name, granted] of summary?.votes ?? []) {
       const voter = pool[names.indexOf(name)];
-      if (asker && voter && voter.element.offsetTop === asker.element.offsetTop) {
-        flying.push(ball(yes ? "ballot" : "ballot refused", asker, voter));
+      if (candidate && voter && voter.element.offsetTop === candidate.element.offsetTop) {
+        markers.push(messageMarker(granted ? "ballot" : "ballot refused", candidate, voter));
       }
     }
-    while (this.over.lastChild !== this.crown) this.over.lastChild?.remove();
-    this.over.append(...flying);
+    while (this.overlay.lastChild !== this.crown) this.overlay.lastChild?.remove();
+    this.overlay.append(...markers);
   }
 }
 
 /**
- * @param {string} look
- * @param {SeatView} from
- * @param {SeatView} to
+ * @param {string} className
+ * @param {BadgeView} from
+ * @param {BadgeView} to
  */
-function ball(look, from, to) {
-  const one = el("i", { class: look });
-  one.style.setProperty("left", `${from.centre}px`);
-  one.style.setProperty("top", `${from.element.offsetTop}px`);
-  one.style.setProperty("--way", `${to.centre - from.centre}px`);
-  return one;
+function messageMarker(className, from, to) {
+  const marker = el("i", { class: className });
+  marker.style.setProperty("left", `${from.center}px`);
+  marker.style.setProperty("top", `${from.element.offsetTop}px`);
+  marker.style.setProperty("--way", `${to.center - from.center}px`);
+  return marker;
 }

@@ -4,15 +4,15 @@
 import {
   bdi, byId, el, icon, muted, panelHead, setAttribute, setIcon, setText,
 } from "../core/dom.js";
-import { visible } from "../core/sanitize.js";
-import { grouped } from "../core/time.js";
+import { sanitize } from "../core/sanitize.js";
+import { formatCount } from "../core/time.js";
 import { copyText } from "./copy.js";
 
 const ANNOUNCE_EVERY_MS = 1000;
 const VIOLATIONS_SHOWN = 5;
 const FAULTS_SHOWN = 2;
 const CHECKS_MAX = 64;
-const WITNESSES_MAX = 8;
+const EVIDENCE_MAX = 8;
 /** @type {Record<string, string>} */
 const LEVEL_ICONS = { ok: "check", warn: "warn", bad: "cross" };
 /** @type {Record<string, string>} */
@@ -22,13 +22,13 @@ const CHECK_ICONS = { holds: "check", violated: "cross" };
 /** @typedef {import("../core/types.js").Check} Check */
 /** @typedef {import("../core/types.js").ClusterState} ClusterState */
 
-export class VerdictView extends HTMLElement {
+export class StatusLineView extends HTMLElement {
   constructor() {
     super();
     this.mark = icon("clock");
     this.lead = el("b");
     this.rest = muted();
-    this.sentence = el("p", { id: "verdict-text" }, this.lead, this.rest);
+    this.summary = el("p", { id: "verdict-text" }, this.lead, this.rest);
     this.connection = el("span", { class: "chip", id: "connection" });
     this.lag = el("span", { class: "chip", id: "lag" });
     this.faults = el("span", { class: "chip-group", id: "faults" });
@@ -42,7 +42,7 @@ export class VerdictView extends HTMLElement {
 
   connectedCallback() {
     this.append(
-      el("div", { class: "verdict" }, this.mark, this.sentence),
+      el("div", { class: "verdict" }, this.mark, this.summary),
       el("div", { class: "chips" }, this.checks, this.faults, this.connection, this.lag),
     );
     this.checks.addEventListener("click", () => this.onChecks());
@@ -57,8 +57,8 @@ export class VerdictView extends HTMLElement {
     const verdict = state?.verdict;
     const level = verdict?.text && Object.keys(state?.nodes ?? {}).length > 0
       ? verdict.level : "wait";
-    const text = visible(verdict?.text || waitingText(store), 600);
-    this.#drawSentence(text, level, state?.leader ?? null);
+    const text = sanitize(verdict?.text || waitingText(store), 600);
+    this.#drawSummary(text, level, state?.leader ?? null);
     this.#drawConnection(store, now);
     this.#drawFaults(state);
     this.#drawChecks(store);
@@ -71,12 +71,12 @@ export class VerdictView extends HTMLElement {
    * @param {string} level
    * @param {string|null} leader
    */
-  #drawSentence(text, level, leader) {
-    const cut = text.indexOf(" · ");
-    setText(this.lead, cut < 0 ? text : text.slice(0, cut));
-    setText(this.rest, cut < 0 ? "" : text.slice(cut));
-    setAttribute(this.sentence, "data-level", level);
-    setAttribute(this.sentence, "data-leader", leader === null ? null : visible(leader));
+  #drawSummary(text, level, leader) {
+    const separator = text.indexOf(" · ");
+    setText(this.lead, separator < 0 ? text : text.slice(0, separator));
+    setText(this.rest, separator < 0 ? "" : text.slice(separator));
+    setAttribute(this.summary, "data-level", level);
+    setAttribute(this.summary, "data-leader", leader === null ? null : sanitize(leader));
     const known = Object.hasOwn(LEVEL_ICONS, level) ? level : "wait";
     setAttribute(this.mark, "class", `icon level level-${known}`);
     setIcon(this.mark, LEVEL_ICONS[known] ?? "clock");
@@ -88,13 +88,13 @@ export class VerdictView extends HTMLElement {
    */
   #drawConnection(store, now) {
     const live = store.phase.name === "live";
-    const rate = grouped(store.rate.perSecond(now));
-    const words = { connecting: "connecting…", lost: "DISCONNECTED", refused: "STOPPED", live: "",
+    const rate = formatCount(store.rate.perSecond(now));
+    const labels = { connecting: "connecting…", lost: "DISCONNECTED", refused: "STOPPED", live: "",
       file: "FILE" };
     const paused = store.paused ? "PAUSED" : "LIVE";
-    setText(this.connection, live ? `${paused} ${rate} ev/s` : words[store.phase.name]);
+    setText(this.connection, live ? `${paused} ${rate} ev/s` : labels[store.phase.name]);
     setAttribute(this.connection, "data-phase", store.paused && live ? "paused" : store.phase.name);
-    setText(this.lag, live && store.lag >= 0 ? `lag ${grouped(store.lag)} ms` : "lag –");
+    setText(this.lag, live && store.lag >= 0 ? `lag ${formatCount(store.lag)} ms` : "lag –");
   }
 
   /** @param {Store} store */
@@ -103,9 +103,9 @@ export class VerdictView extends HTMLElement {
     const summary = summaryOfChecks(checks);
     this.checks.hidden = checks.length === 0;
     setText(this.checks, `checks: ${summary}`);
-    const look = /violated/.test(summary) ? "chip-bad" : /unknown/.test(summary) ? "chip-warn"
+    const className = /violated/.test(summary) ? "chip-bad" : /unknown/.test(summary) ? "chip-warn"
       : "chip-ok";
-    setAttribute(this.checks, "class", `chip ${look}`);
+    setAttribute(this.checks, "class", `chip ${className}`);
   }
 
   /** @param {ClusterState|null} state */
@@ -115,12 +115,12 @@ export class VerdictView extends HTMLElement {
     if (key === this.faultsKey) return;
     this.faultsKey = key;
     const shown = faults.slice(0, FAULTS_SHOWN).map((fault) => {
-      const words = fault.text || [fault.kind, ...(fault.nodes ?? [])].join(" ");
-      return el("span", { class: "chip chip-warn" }, icon("bolt"), bdi(words, 48));
+      const label = fault.text || [fault.kind, ...(fault.nodes ?? [])].join(" ");
+      return el("span", { class: "chip chip-warn" }, icon("bolt"), bdi(label, 48));
     });
     const more = faults.length - shown.length;
-    const words = `${more} more ${more > 1 ? "faults" : "fault"}`;
-    const rest = more > 0 ? el("span", { class: "chip chip-warn" }, words) : "";
+    const label = `${more} more ${more > 1 ? "faults" : "fault"}`;
+    const rest = more > 0 ? el("span", { class: "chip chip-warn" }, label) : "";
     this.faults.replaceChildren(...shown, rest);
   }
 
@@ -132,13 +132,14 @@ export class VerdictView extends HTMLElement {
    */
   #announce(store, text, now) {
     const parts = text.split(" · ").filter((part) => !part.includes("committed"));
-    const broken = store.phase.name === "lost" ? "disconnected from vizor" : "";
-    const rules = (store.shownState?.violations ?? []).map((rule) => visible(rule.text, 200));
-    const news = [broken, ...parts, ...rules].filter(Boolean).join(" · ");
-    if (news === this.announced || now - this.announcedAt < ANNOUNCE_EVERY_MS) return;
-    this.announced = news;
+    const disconnected = store.phase.name === "lost" ? "disconnected from vizor" : "";
+    const violations = (store.shownState?.violations ?? []).map((violation) =>
+      sanitize(violation.text, 200));
+    const announcement = [disconnected, ...parts, ...violations].filter(Boolean).join(" · ");
+    if (announcement === this.announced || now - this.announcedAt < ANNOUNCE_EVERY_MS) return;
+    this.announced = announcement;
     this.announcedAt = now;
-    setText(byId("announcer"), news);
+    setText(byId("announcer"), announcement);
   }
 }
 
@@ -161,7 +162,7 @@ function drawViolations(state) {
     el("li", {}, icon("cross"), el("b", {}, "invariant violated: ", bdi(violation.rule, 80)), " ",
       bdi(violation.text, 400)));
   const more = violations.length - lines.length;
-  if (more > 0) lines.push(el("li", {}, `and ${grouped(more)} more`));
+  if (more > 0) lines.push(el("li", {}, `and ${formatCount(more)} more`));
   list.replaceChildren(...lines);
   list.hidden = violations.length === 0;
 }
@@ -202,19 +203,19 @@ export class ChecksView extends HTMLElement {
 
 /** @param {Check} check */
 function drawCheck(check) {
-  const word = wordOf(check);
-  const witnesses = (check.evidence ?? []).slice(0, WITNESSES_MAX);
-  const upto = check.upto ? `, up to event ${grouped(check.upto)}` : "";
-  return el("li", { class: `check is-${word}` }, icon(CHECK_ICONS[word] ?? "question"),
+  const status = checkStatus(check);
+  const evidence = (check.evidence ?? []).slice(0, EVIDENCE_MAX);
+  const upto = check.upto ? `, up to event ${formatCount(check.upto)}` : "";
+  return el("li", { class: `check is-${status}` }, icon(CHECK_ICONS[status] ?? "question"),
     el("div", {}, el("b", {}, bdi(check.title || check.name, 80)), " ",
-      el("span", { class: word === "holds" ? "unseen" : "word-mark" }, word),
-      el("span", { class: "more muted" }, ` ${word} · checked ` +
-        `${grouped(check.count)} times${upto}`),
+      el("span", { class: status === "holds" ? "unseen" : "word-mark" }, status),
+      el("span", { class: "more muted" }, ` ${status} · checked ` +
+        `${formatCount(check.count)} times${upto}`),
       check.missing ? el("p", { class: "missing" }, "missing: ", bdi(check.missing, 300)) : null,
-      witnesses.length === 0 ? null : el("p", { class: "witnesses" }, "evidence: ",
-        ...witnesses.map((id) =>
+      evidence.length === 0 ? null : el("p", { class: "witnesses" }, "evidence: ",
+        ...evidence.map((id) =>
           el("button", { class: "small", "data-id": String(id) }, bdi(id, 60))))),
-    el("span", { class: "count muted" }, grouped(check.count)));
+    el("span", { class: "count muted" }, formatCount(check.count)));
 }
 
 /**
@@ -222,7 +223,7 @@ function drawCheck(check) {
  * @param {Store} store
  */
 function reportOf(checks, store) {
-  const lines = checks.map((check) => [`${wordOf(check)}: ${check.title || check.name}`,
+  const lines = checks.map((check) => [`${checkStatus(check)}: ${check.title || check.name}`,
     `checked ${check.count} times`, check.missing ? `missing: ${check.missing}` : "",
     check.evidence?.length ? `evidence: ${check.evidence.join(", ")}` : ""]
     .filter(Boolean).join("; "));
@@ -233,7 +234,7 @@ function reportOf(checks, store) {
 /** @param {Check[]} checks */
 function summaryOfChecks(checks) {
   const count = { holds: 0, violated: 0, unknown: 0 };
-  for (const check of checks) count[/** @type {"holds"} */ (wordOf(check))] += 1;
+  for (const check of checks) count[/** @type {"holds"} */ (checkStatus(check))] += 1;
   return [[count.violated, "violated"], [count.holds, "hold"], [count.unknown, "unknown"]]
     .filter(([number]) => number).map((part) => part.join(" ")).join(" · ");
 }
@@ -242,6 +243,6 @@ function summaryOfChecks(checks) {
  * What is neither is unknown, whatever it is called.
  * @param {Check} check
  */
-function wordOf({ verdict }) {
+function checkStatus({ verdict }) {
   return Object.hasOwn(CHECK_ICONS, verdict) ? verdict : "unknown";
 }

@@ -1,7 +1,7 @@
 // By "?": the keys and the filter's words.
 
-import { dialogOf, el, toggleDialog } from "../core/dom.js";
-import { BINDINGS, printed } from "../core/shortcuts.js";
+import { createDialog, el, toggleDialog } from "../core/dom.js";
+import { BINDINGS, keyLabel } from "../core/shortcuts.js";
 
 const FILTERS = `node:n2,n3|events from these nodes
 type:vote,role|by type; msg means msg.send, msg.recv, …
@@ -17,14 +17,14 @@ hb  late  gap  inferred|heartbeats and stats; late, lost or inferred events
 export class HelpView extends HTMLElement {
   constructor() {
     super();
-    this.dialog = dialogOf("Shortcuts",
+    this.dialog = createDialog("Shortcuts",
       el("dl", {}, ...BINDINGS.flatMap((binding) => [
-        el("dt", {}, ...binding.keys.map((key) => el("kbd", {}, printed(key)))),
+        el("dt", {}, ...binding.keys.map((key) => el("kbd", {}, keyLabel(key)))),
         el("dd", {}, binding.text)])),
       el("h2", {}, "Filter"),
       el("dl", {}, ...FILTERS.split("\n").flatMap((line) => {
-        const [words, text] = line.split("|");
-        return [el("dt", {}, el("code", {}, words)), el("dd", {}, text)];
+        const [syntax, text] = line.split("|");
+        return [el("dt", {}, el("code", {}, syntax)), el("dd", {}, text)];
       })),
       el("p", {}, "Color and number show the term; shape and label show the role. " +
         "A red row marks lost or collapsed events."));

@@ -2,21 +2,21 @@
 // keep their order and not their scale, as in the plan of a train journey.
 
 import { el, iconPath, svg } from "../core/dom.js";
-import { termColour } from "../core/roles.js";
-import { visible } from "../core/sanitize.js";
+import { termColor } from "../core/roles.js";
+import { sanitize } from "../core/sanitize.js";
 
 /** More members than these do not have a lane each: who only follows shares one. */
 export const LANES_MAX = 9;
 const DOTTED = "1 6";
 const LABEL_MAX = 12;
-const LETTER_PX = 7;
+const CHAR_PX = 7;
 const NAMES_PX = 20;
 /** Half a turn is hard to read, an eighth is not. */
-const TURNED = Math.SQRT1_2;
+const ROTATED_SCALE = Math.SQRT1_2;
 
 /** @typedef {import("../core/timeline.js").Incident} Incident */
 /** @typedef {import("../core/timeline.js").MemberState} MemberState */
-/** @typedef {import("../core/timeline.js").Row} Row */
+/** @typedef {import("../core/timeline.js").Step} Step */
 /**
  * @typedef {object} Lanes
  * @property {number[]} members whose lane it is; -1: of all others
@@ -25,28 +25,28 @@ const TURNED = Math.SQRT1_2;
  * @property {number} first px, of the first lane's middle
  * @property {number} width px
  * @property {number} top px: room for the names
- * @property {boolean} turned
+ * @property {boolean} rotated
  */
 
 /** @param {MemberState|undefined} state */
 const isLeading = (state) => state?.role === "leader";
 
-/** @param {string} [letter] */
-function kindOf(letter = "") {
-  return /\d/.test(letter) ? "digit" : /\p{L}/u.test(letter) ? "letter" : letter;
+/** @param {string} [char] */
+function charClass(char = "") {
+  return /\d/.test(char) ? "digit" : /\p{L}/u.test(char) ? "letter" : char;
 }
 
 /**
  * How much the names have in common, in whole words and numbers.
  * @param {string[][]} names their letters
  */
-function sharedBy(names) {
-  const [one = []] = names;
+function commonPrefixLength(names) {
+  const [first = []] = names;
   let count = 0;
-  while (count < one.length && names.every((name) => name[count] === one[count])) count += 1;
-  const isWithin = (/** @type {string[]} */ name) =>
-    kindOf(name[count - 1]) === kindOf(name[count]);
-  while (count > 0 && names.some(isWithin)) count -= 1;
+  while (count < first.length && names.every((name) => name[count] === first[count])) count += 1;
+  const splitsWord = (/** @type {string[]} */ name) =>
+    charClass(name[count - 1]) === charClass(name[count]);
+  while (count > 0 && names.some(splitsWord)) count -= 1;
   return count;
 }
 
@@ -54,12 +54,12 @@ function sharedBy(names) {
  * What all names share says nothing: etcd-a.eu and etcd-b.eu are a and b.
  * @param {string[]} names
  */
-export function shortened(names) {
+export function shortenNames(names) {
   if (names.length < 2) return names;
-  const letters = names.map((name) => [...name]);
-  const first = sharedBy(letters);
-  const rest = letters.map((name) => name.slice(first));
-  const last = sharedBy(rest.map((name) => [...name].reverse()));
+  const chars = names.map((name) => [...name]);
+  const first = commonPrefixLength(chars);
+  const rest = chars.map((name) => name.slice(first));
+  const last = commonPrefixLength(rest.map((name) => [...name].reverse()));
   const short = rest.map((name) => name.slice(0, name.length - last).join(""));
   return short.includes("") ? names : short;
 }
@@ -69,9 +69,9 @@ export function shortened(names) {
  * @param {Pick<Incident, "before"|"steps">} incident
  * @param {string[]} members
  */
-function presentIn({ before, steps }, members) {
+function presentMembers({ before, steps }, members) {
   const known = [before, ...steps.map((row) => row.states)];
-  return members.map((_, at) => at).filter((at) =>
+  return members.map((_, i) => i).filter((at) =>
     steps.some((row) => row.member === members[at]) ||
     known.some((states) => states[at]?.role !== "absent"));
 }
@@ -81,15 +81,15 @@ function presentIn({ before, steps }, members) {
  * @param {Incident} incident
  * @param {string[]} members
  */
-function laned(incident, members) {
+function laneMembers(incident, members) {
   const { before, steps } = incident;
-  const all = presentIn(incident, members);
+  const all = presentMembers(incident, members);
   if (all.length <= LANES_MAX) return all;
   const known = [before, ...steps.map((row) => row.states)];
-  const seen = all.filter((at) => steps.some((row) => row.member === members[at]) ||
+  const involved = all.filter((at) => steps.some((row) => row.member === members[at]) ||
     known.some((states) => !["follower", "learner"].includes(states[at]?.role ?? "") ||
       states[at]?.partitioned || states[at]?.paused));
-  return [...seen.slice(0, LANES_MAX - 1), -1];
+  return [...involved.slice(0, LANES_MAX - 1), -1];
 }
 
 /**
@@ -99,18 +99,18 @@ function laned(incident, members) {
  * @returns {Lanes}
  */
 export function lanesOf(incident, names, narrow) {
-  const members = laned(incident, names);
+  const members = laneMembers(incident, names);
   const count = members.length;
   const gap = count <= 3 ? (narrow ? 28 : 44) : count <= 5 ? (narrow ? 21 : 32) : narrow ? 13 : 23;
-  const fits = (/** @type {string} */ text) => text.length * LETTER_PX <= gap;
-  const short = names.every(fits) ? names : shortened(names);
-  const labels = members.map((at) => at < 0 ? `+${presentIn(incident, names).length - count + 1}`
-    : visible(short[at], LABEL_MAX));
-  const turned = !labels.every(fits);
-  const longest = Math.max(...labels.map((label) => label.length)) * LETTER_PX * TURNED;
-  return { members, labels, gap, turned, first: Math.round(gap / 2 + 4),
-    width: gap * count + 12 + (turned ? Math.max(longest - gap / 2, 0) : 0),
-    top: NAMES_PX + (turned ? longest : 0) };
+  const fits = (/** @type {string} */ text) => text.length * CHAR_PX <= gap;
+  const short = names.every(fits) ? names : shortenNames(names);
+  const labels = members.map((at) => at < 0
+    ? `+${presentMembers(incident, names).length - count + 1}` : sanitize(short[at], LABEL_MAX));
+  const rotated = !labels.every(fits);
+  const longest = Math.max(...labels.map((label) => label.length)) * CHAR_PX * ROTATED_SCALE;
+  return { members, labels, gap, rotated, first: Math.round(gap / 2 + 4),
+    width: gap * count + 12 + (rotated ? Math.max(longest - gap / 2, 0) : 0),
+    top: NAMES_PX + (rotated ? longest : 0) };
 }
 
 /**
@@ -121,7 +121,7 @@ export function lanesOf(incident, names, narrow) {
  * @param {number} width
  * @param {string|null} [dash]
  */
-function upright(x1, y1, y2, stroke, width, dash = null) {
+function verticalLine(x1, y1, y2, stroke, width, dash = null) {
   return svg("line", { x1, x2: x1, y1, y2, stroke, "stroke-width": width,
     "stroke-dasharray": dash, "stroke-linecap": dash === DOTTED ? "round" : null });
 }
@@ -133,22 +133,23 @@ function upright(x1, y1, y2, stroke, width, dash = null) {
  * @param {number} to
  * @param {MemberState} [state]
  */
-function lane(x, from, to, state = { role: "absent" }) {
+function laneSegment(x, from, to, state = { role: "absent" }) {
   const { role, term = 0, partitioned, paused } = state;
-  const group = svg("g", { class: `t${termColour(term)}` });
+  const group = svg("g", { class: `t${termColor(term)}` });
   if (to <= from || role === "absent") return group;
   if (partitioned) {
     group.append(...[-10, 10].map((side) =>
-      upright(x + side, from, to, "var(--bad)", 1.5, "1.5 4")));
+      verticalLine(x + side, from, to, "var(--bad)", 1.5, "1.5 4")));
   }
   if (role === "down" || role === "unknown") {
-    group.append(upright(x, from + 6, to, "var(--edge)", 2, role === "down" ? DOTTED : "6 6"));
+    group.append(verticalLine(x, from + 6, to, "var(--edge)", 2, role === "down" ? DOTTED : "6 6"));
     return group;
   }
   const wide = isLeading(state) ? 10 : paused ? 10 : 4;
-  group.append(upright(x, from, to, isLeading(state) ? "var(--text)" : "var(--edge)", wide + 2),
-    upright(x, from, to, "var(--card)", wide),
-    upright(x, from, to, "var(--fill, var(--edge))", wide,
+  group.append(
+    verticalLine(x, from, to, isLeading(state) ? "var(--text)" : "var(--edge)", wide + 2),
+    verticalLine(x, from, to, "var(--card)", wide),
+    verticalLine(x, from, to, "var(--fill, var(--edge))", wide,
       role === "candidate" ? "6 4" : paused ? "4 4" : null));
   return group;
 }
@@ -159,7 +160,7 @@ function lane(x, from, to, state = { role: "absent" }) {
  * @param {string} stroke
  * @param {string|null} [dash]
  */
-function round(r, fill, stroke, dash = null) {
+function circle(r, fill, stroke, dash = null) {
   return svg("circle", { r, fill, stroke, "stroke-width": 2, "stroke-dasharray": dash });
 }
 
@@ -170,55 +171,56 @@ function round(r, fill, stroke, dash = null) {
  * @param {string} stroke
  * @param {string} [fill]
  */
-function sign(name, size, stroke, fill = "none") {
+function centeredIcon(name, size, stroke, fill = "none") {
   return svg("path", { d: iconPath(name), fill, stroke, "stroke-width": 1.8,
     "stroke-linecap": "round", "stroke-linejoin": "round",
     transform: `scale(${size / 16}) translate(-8 -8)` });
 }
 
-/** @param {Row} row */
-function stationOf({ icon: mark, likely }) {
+/** @param {Step} row */
+function stepMarker({ icon: iconName, likely }) {
   const [card, text, bad] = ["var(--card)", "var(--text)", "var(--bad)"];
-  const guess = likely ? "4 2.5" : null;
-  switch (mark) {
+  const dash = likely ? "4 2.5" : null;
+  switch (iconName) {
     case "elected":
-      return [round(13, "var(--fill, var(--card))", text, guess),
-        sign("crown", 15, "var(--ink)", "var(--ink)")];
-    case "stop": return [round(11, card, bad, guess), sign("cross", 11, bad)];
+      return [circle(13, "var(--fill, var(--card))", text, dash),
+        centeredIcon("crown", 15, "var(--ink)", "var(--ink)")];
+    case "stop": return [circle(11, card, bad, dash), centeredIcon("cross", 11, bad)];
     case "cut":
       return [svg("path", { d: "M-13 0H13", stroke: card, "stroke-width": 9 }),
         svg("path", { d: "M-12-3.5H12M-12 3.5H12", stroke: bad, "stroke-width": 2.2,
-          "stroke-linecap": "round", "stroke-dasharray": guess })];
-    case "ask": return [round(8, card, text, "3.2 2.4")];
-    case "slow": return [round(10, card, bad, guess), sign("clock", 15, bad)];
+          "stroke-linecap": "round", "stroke-dasharray": dash })];
+    case "ask": return [circle(8, card, text, "3.2 2.4")];
+    case "slow": return [circle(10, card, bad, dash), centeredIcon("clock", 15, bad)];
     case "write":
       return [svg("rect", { x: -6, y: -6, width: 12, height: 12, rx: 2.5, fill: card, stroke: text,
         "stroke-width": 1.8, "stroke-dasharray": "3 2" })];
-    default: return [round(mark === "back" ? 8 : 6, card, text, guess)];
+    default: return [circle(iconName === "back" ? 8 : 6, card, text, dash)];
   }
 }
 
 /**
  * Who answered, and how: a bow for each, or one line when there are many.
  * @param {number} from
- * @param {[number, boolean][]} answers where, and whether with yes
+ * @param {[number, boolean][]} replies where, and whether with yes
  * @param {number} y
  */
-function votes(from, answers, y) {
+function voteArcs(from, replies, y) {
   const line = (/** @type {string} */ d) => [["var(--card)", 5], ["var(--text)", 1.7]]
     .map(([stroke, width]) => svg("path", { d, fill: "none", stroke, "stroke-width": width }));
   const at = (/** @type {number} */ x, /** @type {SVGElement[]} */ ...parts) =>
     svg("g", { transform: `translate(${x} ${y})` }, ...parts);
-  if (answers.length > 2) {
-    const all = [from, ...answers.map(([x]) => x)];
-    return [...line(`M${Math.min(...all)} ${y}H${Math.max(...all)}`), ...answers.map(([x, yes]) =>
-      at(x, yes ? round(4, "var(--text)", "var(--card)") : round(4, "var(--card)", "var(--bad)")))];
+  if (replies.length > 2) {
+    const all = [from, ...replies.map(([x]) => x)];
+    return [...line(`M${Math.min(...all)} ${y}H${Math.max(...all)}`),
+      ...replies.map(([x, granted]) => at(x, granted
+        ? circle(4, "var(--text)", "var(--card)") : circle(4, "var(--card)", "var(--bad)")))];
   }
-  return answers.flatMap(([x, yes]) => {
-    const colour = yes ? "var(--text)" : "var(--bad)";
+  return replies.flatMap(([x, granted]) => {
+    const color = granted ? "var(--text)" : "var(--bad)";
     const end = x - Math.sign(x - from) * 8;
     return [...line(`M${from} ${y}Q${(from + x) / 2} ${y - 17} ${end} ${y - 3}`),
-      at(x, round(8, "var(--card)", colour), sign(yes ? "check" : "cross", 9, colour))];
+      at(x, circle(8, "var(--card)", color), centeredIcon(granted ? "check" : "cross", 9, color))];
   });
 }
 
@@ -230,36 +232,36 @@ function votes(from, answers, y) {
  * @param {number[]} ys where the rows are
  * @param {number} end px
  */
-export function drawTrip(picture, lanes, { before, steps }, names, ys, end) {
-  const { members, labels, gap, first, width, top, turned } = lanes;
-  const places = members.map((_, at) => first + at * gap);
-  const placeOf = (/** @type {string} */ name) => {
+export function drawDiagram(picture, lanes, { before, steps }, names, ys, end) {
+  const { members, labels, gap, first, width, top, rotated } = lanes;
+  const xs = members.map((_, i) => first + i * gap);
+  const xOf = (/** @type {string} */ name) => {
     const at = members.indexOf(names.indexOf(name));
-    return places[at < 0 ? members.length - 1 : at] ?? 0;
+    return xs[at < 0 ? members.length - 1 : at] ?? 0;
   };
-  const others = presentIn({ before, steps }, names).find((at) => !members.includes(at)) ?? -1;
+  const others = presentMembers({ before, steps }, names).find((at) => !members.includes(at)) ?? -1;
   const y = (/** @type {number} */ row) => ys[row] ?? end;
-  const grounds = steps.flatMap(({ writes_unavailable }, at) => writes_unavailable ? [svg("rect",
-    { x: 0, y: y(at), width: gap * members.length + 12, height: Math.max(y(at + 1) - y(at), 0),
+  const backgrounds = steps.flatMap(({ writes_unavailable }, i) => writes_unavailable ? [svg("rect",
+    { x: 0, y: y(i), width: gap * members.length + 12, height: Math.max(y(i + 1) - y(i), 0),
       fill: "var(--panel)" })] : []);
-  const texts = places.map((x, at) => svg("text", turned
+  const texts = xs.map((x, i) => svg("text", rotated
     ? { transform: `translate(${x - 2} ${top - 7}) rotate(-45)` }
-    : { x, y: top - 8, "text-anchor": "middle" }, labels[at]));
+    : { x, y: top - 8, "text-anchor": "middle" }, labels[i]));
   const states = [before, ...steps.map((row) => row.states)];
-  const lines = places.flatMap((x, at) => states.map((state, row) =>
-    lane(x, row > 0 ? y(row - 1) : top, y(row), state[members[at] ?? -1] ?? state[others])));
-  const asked = steps.flatMap((row, at) => votes(placeOf(row.member),
-    (row.votes ?? []).map(([name, yes]) => [placeOf(name), yes]), y(at)));
-  const stations = steps.map((row, at) => {
+  const lines = xs.flatMap((x, i) => states.map((state, row) =>
+    laneSegment(x, row > 0 ? y(row - 1) : top, y(row), state[members[i] ?? -1] ?? state[others])));
+  const arcs = steps.flatMap((row, i) => voteArcs(xOf(row.member),
+    (row.votes ?? []).map(([name, granted]) => [xOf(name), granted]), y(i)));
+  const markers = steps.map((row, i) => {
     const state = row.states[names.indexOf(row.member)];
-    return state && svg("g", { transform: `translate(${placeOf(row.member)} ${y(at)})`,
-      class: `t${termColour(state.term ?? 0)}` }, ...stationOf(row));
+    return state && svg("g", { transform: `translate(${xOf(row.member)} ${y(i)})`,
+      class: `t${termColor(state.term ?? 0)}` }, ...stepMarker(row));
   });
   for (const [name, value] of Object.entries({ width, height: end })) {
     picture.style.setProperty(name, `${value}px`);
   }
-  picture.replaceChildren(...grounds, ...texts, ...lines, ...asked,
-    ...stations.map((one) => one ?? ""));
+  picture.replaceChildren(...backgrounds, ...texts, ...lines, ...arcs,
+    ...markers.map((marker) => marker ?? ""));
 }
 
 /**
@@ -268,15 +270,16 @@ export function drawTrip(picture, lanes, { before, steps }, names, ys, end) {
  * @param {string[]} names
  */
 export function thumbnail(incident, names) {
-  const members = laned(incident, names);
+  const members = laneMembers(incident, names);
   const states = [incident.before, ...incident.steps.map((row) => row.states)];
-  const [gap, high] = [members.length > 3 ? 24 / (members.length - 1) : 10, 34 / states.length];
-  const lines = members.flatMap((member, at) => states.map((state, row) => {
+  const [gap, rowHeight] =
+    [members.length > 3 ? 24 / (members.length - 1) : 10, 34 / states.length];
+  const lines = members.flatMap((member, i) => states.map((state, row) => {
     const { role, term = 0 } = state[member] ?? { role: "follower" };
     if (role === "down" || role === "absent") return "";
-    const line = upright(3 + at * gap, 1 + row * high, 1 + (row + 1) * high,
+    const line = verticalLine(3 + i * gap, 1 + row * rowHeight, 1 + (row + 1) * rowHeight,
       "var(--fill, var(--edge))", (role === "leader" ? 6 : 2.4) * (members.length > 5 ? 0.5 : 1));
-    return svg("g", { class: `t${termColour(term)}` }, line);
+    return svg("g", { class: `t${termColor(term)}` }, line);
   }));
   return svg("svg", { class: "mini", viewBox: "0 0 30 36", "aria-hidden": "true" }, ...lines);
 }
@@ -291,9 +294,9 @@ const LEGEND = /** @type {const} */ ([
 ]);
 
 export function legend() {
-  return el("ul", { class: "reading" }, ...LEGEND.map(([role, term, mark, title, text]) =>
-    el("li", {}, svg("svg", { "aria-hidden": "true" }, lane(16, 0, 52, { role, term }),
-      mark && svg("g", { transform: "translate(16 26)" },
-        ...stationOf({ icon: mark, at: 0, member: "", text: [], states: [] }))),
+  return el("ul", { class: "reading" }, ...LEGEND.map(([role, term, iconName, title, text]) =>
+    el("li", {}, svg("svg", { "aria-hidden": "true" }, laneSegment(16, 0, 52, { role, term }),
+      iconName && svg("g", { transform: "translate(16 26)" },
+        ...stepMarker({ icon: iconName, at: 0, member: "", text: [], states: [] }))),
     el("span", {}, el("b", {}, title), el("small", {}, text)))));
 }

@@ -2,9 +2,9 @@
 
 import { effectsOf, idOf } from "../core/causes.js";
 import { bdi, el, icon, setText } from "../core/dom.js";
-import { roomOf } from "../core/paint.js";
-import { jsonOf, visible, visibleBlock } from "../core/sanitize.js";
-import { keysOf, paperOf } from "../core/schema.js";
+import { sizeOf } from "../core/paint.js";
+import { formatJson, sanitize, sanitizeBlock } from "../core/sanitize.js";
+import { keysOf, paperSection } from "../core/schema.js";
 import { timeOfDay } from "../core/time.js";
 
 const CHAIN_SHOWN = 12;
@@ -23,14 +23,14 @@ export class InspectorView extends HTMLElement {
   constructor() {
     super();
     this.key = "";
-    this.sentence = el("b");
+    this.headline = el("b");
     this.meta = el("p", { class: "muted small-text" });
-    this.why = el("ol", { class: "chain" });
+    this.causes = el("ol", { class: "chain" });
     this.effects = el("ul", { class: "chain" });
     this.keys = el("p");
     this.code = el("pre", { tabindex: 0, "aria-label": "event fields" });
     this.body = el("div", {},
-      el("p", {}, this.sentence), this.meta, this.keys, el("h3", {}, "Causes"), this.why,
+      el("p", {}, this.headline), this.meta, this.keys, el("h3", {}, "Causes"), this.causes,
       el("h3", {}, "Effects"), this.effects, el("h3", {}, "All fields"), this.code);
     this.hint = el("p", { class: "muted" }, "Showing the latest event. ",
       "Select an event, arrow or cell to pause there.");
@@ -42,37 +42,38 @@ export class InspectorView extends HTMLElement {
 
   /** @param {Store} store */
   draw(store) {
-    if (roomOf(this).width === 0) return;
-    const chosen = store.selected >= 0;
-    this.hint.hidden = chosen;
-    const n = chosen ? store.selected : -1;
-    this.body.hidden = !chosen;
+    if (sizeOf(this).width === 0) return;
+    const hasSelection = store.selected >= 0;
+    this.hint.hidden = hasSelection;
+    const n = hasSelection ? store.selected : -1;
+    this.body.hidden = !hasSelection;
     const event = store.payloads.peek(n);
-    const key = `${n} ${event ? 1 : 0} ${store.journal.first} ${chosen ? store.chain.length : 0}`;
-    if (!chosen || key === this.key) return;
+    const key =
+      `${n} ${event ? 1 : 0} ${store.journal.first} ${hasSelection ? store.chain.length : 0}`;
+    if (!hasSelection || key === this.key) return;
     this.key = key;
     const row = store.journal.row(n);
-    setText(this.sentence, visible(row?.text ?? "", 300));
-    setText(this.meta, [event ? visible(idOf(event), 60) : "",
-      timeOfDay(row?.time ?? NaN), visible(row?.type ?? "", 30), visible(row?.place ?? "", 40),
-      paperOf(row?.type ?? "")].filter(Boolean).join(" · "));
+    setText(this.headline, sanitize(row?.text ?? "", 300));
+    setText(this.meta, [event ? sanitize(idOf(event), 60) : "",
+      timeOfDay(row?.time ?? NaN), sanitize(row?.type ?? "", 30), sanitize(row?.location ?? "", 40),
+      paperSection(row?.type ?? "")].filter(Boolean).join(" · "));
     this.keys.replaceChildren(...event ? keyButtons(event) : []);
     const chain = store.chain.slice(1);
-    this.why.replaceChildren(...this.#items(store, chain.slice(0, CHAIN_SHOWN),
+    this.causes.replaceChildren(...this.#items(store, chain.slice(0, CHAIN_SHOWN),
       event?.cause && chain.length === 0 ? "its cause is not loaded"
         : "no earlier event: a timer, a client or startup"));
     const effects = effectsOf(store.journal, n);
     this.effects.replaceChildren(...this.#items(store, effects.slice(0, CHAIN_SHOWN), "none"));
-    setText(this.code, event ? visibleBlock(jsonOf(event.d ?? {}), FIELDS_MAX) : "loading …");
+    setText(this.code, event ? sanitizeBlock(formatJson(event.d ?? {}), FIELDS_MAX) : "loading …");
   }
 
   /**
    * @param {Store} store
    * @param {number[]} list
-   * @param {string} nothing
+   * @param {string} emptyText
    */
-  #items(store, list, nothing) {
-    if (list.length === 0) return [el("li", { class: "muted" }, nothing)];
+  #items(store, list, emptyText) {
+    if (list.length === 0) return [el("li", { class: "muted" }, emptyText)];
     return list.map((n) => {
       const row = store.journal.row(n);
       return el("li", { class: `f-${row?.kind.family ?? "node"}` },
@@ -96,7 +97,7 @@ function keyButtons(event) {
 }
 
 /** The open event of the table: everything it carries, as text. */
-export class Details {
+export class EventDetails {
   /** @param {() => void} onCopy */
   constructor(onCopy) {
     this.title = el("b");
@@ -124,9 +125,9 @@ export class Details {
     const key = event ? n : -n - 2;
     if (this.n === key) return;
     this.n = key;
-    const text = event ? visibleBlock(jsonOf(event), JSON_MAX) : "loading …";
+    const text = event ? sanitizeBlock(formatJson(event), JSON_MAX) : "loading …";
     const id = event ? ` · ${event.type} · ${idOf(event)}` : "";
-    setText(this.title, visible(`event ${n}${id}`, 80));
+    setText(this.title, sanitize(`event ${n}${id}`, 80));
     setText(this.code, text);
     const lines = Math.min(text.split("\n").length, LINES_MAX);
     this.height = lines * LINE_PX + FRAME_PX;
@@ -136,7 +137,7 @@ export class Details {
   }
 
   /** @param {number} y */
-  put(y) {
+  moveTo(y) {
     this.element.style.transform = `translateY(${y}px)`;
   }
 }

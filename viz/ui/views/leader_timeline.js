@@ -1,18 +1,18 @@
 // Who led, over the whole record: the story's time line.
 
 import { el, setAttribute, setText } from "../core/dom.js";
-import { termColour } from "../core/roles.js";
-import { visible } from "../core/sanitize.js";
+import { termColor } from "../core/roles.js";
+import { sanitize } from "../core/sanitize.js";
 import { dayTime } from "../core/time.js";
 
 /** The newest of them; narrower ones could not be seen. */
-const REIGNS_MAX = 200;
+const PERIODS_MAX = 200;
 const STEPS = 500;
 
-/** @typedef {import("../core/timeline.js").Story} Story */
-/** @typedef {import("../core/timeline.js").Reign} Reign */
+/** @typedef {import("../core/timeline.js").Timeline} Timeline */
+/** @typedef {import("../core/timeline.js").LeaderPeriod} LeaderPeriod */
 
-export class ReignView extends HTMLElement {
+export class LeaderTimelineView extends HTMLElement {
   constructor() {
     super();
     this.key = "";
@@ -23,21 +23,21 @@ export class ReignView extends HTMLElement {
     this.from = 0;
     this.to = 0;
     /** @type {(at: number) => void} */
-    this.onChoose = () => {};
+    this.onSelect = () => {};
   }
 
   connectedCallback() {
     this.append(this.bar, el("div", { class: "axis" }, this.since, this.until));
     this.bar.addEventListener("click", ({ clientX }) => {
       const { left, width } = this.bar.getBoundingClientRect();
-      this.onChoose(this.from + ((clientX - left) / width) * (this.to - this.from));
+      this.onSelect(this.from + ((clientX - left) / width) * (this.to - this.from));
     });
-    new ResizeObserver(() => this.#fit()).observe(this.bar);
+    new ResizeObserver(() => this.#hideClippedNames()).observe(this.bar);
   }
 
-  /** @param {Story} story */
-  draw({ leaders: reign, clock, moment, live }) {
-    const shown = reign.slice(-REIGNS_MAX);
+  /** @param {Timeline} story */
+  draw({ leaders: periods, clock, summary, live }) {
+    const shown = periods.slice(-PERIODS_MAX);
     const begin = shown[0]?.from ?? 0;
     // It goes on by itself, but is not drawn anew for less than a line's width.
     const step = Math.max((clock - begin) / STEPS, 1e6);
@@ -48,47 +48,48 @@ export class ReignView extends HTMLElement {
       this.key = key;
       this.#fill(shown, end, live);
     }
-    const past = moment !== null && moment.at > 0;
+    const past = summary !== null && summary.at > 0;
     this.at.hidden = !past;
-    if (past) this.at.style.setProperty("left", this.#place(moment.at));
+    if (past) this.at.style.setProperty("left", this.#percentAt(summary.at));
   }
 
   /** @param {number} at µs */
-  #place(at) {
-    const share = (at - this.from) / Math.max(this.to - this.from, 1);
-    return `${Math.min(Math.max(share, 0), 1) * 100}%`;
+  #percentAt(at) {
+    const fraction = (at - this.from) / Math.max(this.to - this.from, 1);
+    return `${Math.min(Math.max(fraction, 0), 1) * 100}%`;
   }
 
   /**
-   * @param {Reign[]} reign
+   * @param {LeaderPeriod[]} periods
    * @param {number} end µs
    * @param {boolean} live
    */
-  #fill(reign, end, live) {
-    Object.assign(this, { from: reign[0]?.from ?? 0, to: end });
-    const parts = reign.map(({ from, leader, term = 0 }, at) => {
-      const part = el("span", { class: leader === null ? "none" : `t${termColour(term)}`,
-        title: leader === null ? "no leader" : `${visible(leader)}, term ${term}` },
-      leader && el("b", {}, visible(leader, 40)));
+  #fill(periods, end, live) {
+    Object.assign(this, { from: periods[0]?.from ?? 0, to: end });
+    const parts = periods.map(({ from, leader, term = 0 }, i) => {
+      const part = el("span", { class: leader === null ? "none" : `t${termColor(term)}`,
+        title: leader === null ? "no leader" : `${sanitize(leader)}, term ${term}` },
+      leader && el("b", {}, sanitize(leader, 40)));
       // To where the next begins: what lies between is thinner than a line.
-      const [left, right] = [from, reign[at + 1]?.from ?? end].map((one) => this.#place(one));
+      const [left, right] = [from, periods[i + 1]?.from ?? end].map((time) =>
+        this.#percentAt(time));
       part.style.setProperty("left", left ?? "");
       part.style.setProperty("right", `calc(100% - ${right})`);
       return part;
     });
-    setAttribute(this.bar, "aria-label", reign.map(({ leader, term }) =>
-      (leader === null ? "no leader" : `${visible(leader)}, term ${term}`)).join("; then "));
+    setAttribute(this.bar, "aria-label", periods.map(({ leader, term }) =>
+      (leader === null ? "no leader" : `${sanitize(leader)}, term ${term}`)).join("; then "));
     this.bar.replaceChildren(...parts, this.at);
     setText(this.since, `Leaders since ${dayTime(this.from, live ? end : Date.now() * 1000)}`);
     setText(this.until, live ? "now" : dayTime(end, this.from));
-    this.#fit();
+    this.#hideClippedNames();
   }
 
   /** A name that has no room is left out, not cut. */
-  #fit() {
+  #hideClippedNames() {
     const names = [...this.bar.querySelectorAll("b")];
     const fits = names.map(({ offsetWidth, parentElement }) =>
       offsetWidth + 14 <= (parentElement?.offsetWidth ?? 0));
-    names.forEach((name, at) => name.classList.toggle("hides", !fits[at]));
+    names.forEach((name, i) => name.classList.toggle("hides", !fits[i]));
   }
 }

@@ -1,7 +1,7 @@
 // Five lessons with the small cluster of `graftd vizor lessons`. Each has something to do, what
 // follows from it, and a question about that. It is loaded when somebody wants to learn.
 
-import { el, icon, onData, setAttribute, setText } from "../core/dom.js";
+import { el, icon, delegateClick, setAttribute, setText } from "../core/dom.js";
 
 /** @typedef {{text: string, seen?: boolean}} Step */
 /** @typedef {{text: string, why: string, right?: boolean}} Reply */
@@ -17,35 +17,35 @@ import { el, icon, onData, setAttribute, setText } from "../core/dom.js";
  */
 /** @typedef {{lessons: Lesson[], nodes: string[], running?: string, prepares?: boolean}} Course */
 
-const KNOWN_KEY = "graftd-lessons";
+const COMPLETED_KEY = "graftd-lessons";
 /** While something is going on: as often a step may be ticked off. */
-const LOOK_EVERY_MS = 300;
-const FREE = [["kill", "Stop"], ["start", "Start"], ["isolate", "Isolate"], ["clear", "Reconnect"],
-  ["add", "Add a node"]];
+const POLL_MS = 300;
+const EXPERIMENTS = [["kill", "Stop"], ["start", "Start"], ["isolate", "Isolate"],
+  ["clear", "Reconnect"], ["add", "Add a node"]];
 
 /** Which lessons were understood in this browser. @returns {string[]} */
-function recall() {
+function loadCompleted() {
   try {
-    const known = JSON.parse(localStorage.getItem(KNOWN_KEY) ?? "[]");
-    return Array.isArray(known) ? known.map(String) : [];
+    const completed = JSON.parse(localStorage.getItem(COMPLETED_KEY) ?? "[]");
+    return Array.isArray(completed) ? completed.map(String) : [];
   } catch {
     return [];
   }
 }
 
-/** @param {string[]} known */
-function keep(known) {
+/** @param {string[]} completed */
+function saveCompleted(completed) {
   try {
-    localStorage.setItem(KNOWN_KEY, JSON.stringify(known));
+    localStorage.setItem(COMPLETED_KEY, JSON.stringify(completed));
   } catch {
     // A browser that keeps nothing begins anew next time.
   }
 }
 
 /** What this vizor has to teach; null when it was not started for that. */
-async function ask() {
-  const answer = await fetch("api/lessons", { cache: "no-store" });
-  const course = /** @type {Course} */ (await answer.json());
+async function fetchCourse() {
+  const response = await fetch("api/lessons", { cache: "no-store" });
+  const course = /** @type {Course} */ (await response.json());
   return course.lessons.length > 0 ? course : null;
 }
 
@@ -54,14 +54,14 @@ export class LessonsView extends HTMLElement {
     super();
     /** @type {Course} */
     this.course = { lessons: [], nodes: [] };
-    this.known = recall();
-    this.at = 0;
+    this.completed = loadCompleted();
+    this.index = 0;
     this.timer = 0;
-    this.drawn = "";
+    this.listKey = "";
     this.list = el("ol", { class: "course" });
     this.heading = el("h3");
     this.text = el("p");
-    this.deed = el("button", { class: "deed", "data-lesson": "do" });
+    this.runButton = el("button", { class: "deed", "data-lesson": "do" });
     this.steps = el("ol", { class: "steps" });
     this.wait = el("p", { class: "muted", role: "status" });
     this.question = el("h3");
@@ -70,7 +70,7 @@ export class LessonsView extends HTMLElement {
     this.next = el("button", { class: "deed", "data-lesson": "next" });
     this.quiz = el("section", {}, this.question, this.replies, this.why, this.next);
     this.node = el("select", { "aria-label": "node" });
-    this.said = el("span", { role: "status", class: "muted" });
+    this.output = el("span", { role: "status", class: "muted" });
   }
 
   connectedCallback() {
@@ -80,15 +80,17 @@ export class LessonsView extends HTMLElement {
         el("span", {}, "on a simulated cluster, slow enough to watch")),
       this.list,
       el("div", { class: "halves" },
-        el("section", {}, this.heading, this.text, this.deed, this.wait, this.steps), this.quiz),
+        el("section", {}, this.heading, this.text, this.runButton, this.wait, this.steps),
+        this.quiz),
       el("p", { class: "free" }, "Or experiment: ", this.node,
-        ...FREE.map(([verb, text]) => el("button", { "data-free": verb }, text)), this.said)));
-    onData(this, "data-lesson", (what) =>
-      (what === "do" ? void this.#begin() : this.#go(this.at + 1)));
-    onData(this, "data-go", (at) => this.#go(Number(at)));
-    onData(this, "data-reply", (at) => this.#answer(Number(at)));
-    onData(this, "data-free", (verb) =>
-      void this.#order({ action: verb, node: this.node.value }, this.said));
+        ...EXPERIMENTS.map(([action, text]) => el("button", { "data-free": action }, text)),
+        this.output)));
+    delegateClick(this, "data-lesson", (button) =>
+      (button === "do" ? void this.#runLesson() : this.#showLesson(this.index + 1)));
+    delegateClick(this, "data-go", (index) => this.#showLesson(Number(index)));
+    delegateClick(this, "data-reply", (index) => this.#onReply(Number(index)));
+    delegateClick(this, "data-free", (action) =>
+      void this.#sendCommand({ action: action, node: this.node.value }, this.output));
   }
 
   disconnectedCallback() {
@@ -97,20 +99,20 @@ export class LessonsView extends HTMLElement {
 
   /** @returns {Lesson|undefined} */
   get lesson() {
-    return this.course.lessons[this.at];
+    return this.course.lessons[this.index];
   }
 
   /** @param {Course} course */
   open(course) {
     this.course = course;
-    const next = course.lessons.findIndex(({ id }) => !this.known.includes(id));
-    this.#go(Math.max(next, 0));
-    this.#watch();
+    const next = course.lessons.findIndex(({ id }) => !this.completed.includes(id));
+    this.#showLesson(Math.max(next, 0));
+    this.#schedulePoll();
   }
 
-  /** @param {number} at */
-  #go(at) {
-    this.at = at;
+  /** @param {number} index */
+  #showLesson(index) {
+    this.index = index;
     const { lesson } = this;
     if (!lesson) return;
     this.steps.replaceChildren(...lesson.steps.map(({ text }) => el("li", {}, icon("dot"), text)));
@@ -128,18 +130,18 @@ export class LessonsView extends HTMLElement {
     const { course, lesson } = this;
     if (!lesson) return;
     this.#drawList();
-    [...this.steps.children].forEach((item, at) => {
-      const seen = lesson.steps[at]?.seen === true;
+    [...this.steps.children].forEach((item, i) => {
+      const seen = lesson.steps[i]?.seen === true;
       if (item.classList.contains("seen") === seen) return;
       item.classList.toggle("seen", seen);
       item.firstElementChild?.replaceWith(icon(seen ? "check" : "dot"));
     });
-    const all = lesson.steps.every(({ seen }) => seen);
-    const runs = course.running === lesson.id;
-    setText(this.deed, all || runs ? "Run again" : lesson.do);
-    setAttribute(this.deed, "class", all || runs ? "deed again" : "deed");
-    if (runs) setText(this.wait, course.prepares ? "Restoring all nodes first." : "");
-    this.quiz.hidden = !all && !this.known.includes(lesson.id);
+    const finished = lesson.steps.every(({ seen }) => seen);
+    const running = course.running === lesson.id;
+    setText(this.runButton, finished || running ? "Run again" : lesson.do);
+    setAttribute(this.runButton, "class", finished || running ? "deed again" : "deed");
+    if (running) setText(this.wait, course.prepares ? "Restoring all nodes first." : "");
+    this.quiz.hidden = !finished && !this.completed.includes(lesson.id);
     const names = course.nodes.join();
     if (this.node.dataset["names"] !== names) {
       this.node.dataset["names"] = names;
@@ -149,38 +151,38 @@ export class LessonsView extends HTMLElement {
 
   /** Made anew only when it changes: a button that is in use stays. */
   #drawList() {
-    const key = `${this.at} ${this.known.join(" ")}`;
-    if (this.drawn === key) return;
-    this.drawn = key;
-    this.list.replaceChildren(...this.course.lessons.map(({ id, title }, at) => {
-      const done = this.known.includes(id);
-      const current = at === this.at ? "step" : null;
-      return el("li", {}, el("button", { "data-go": at, "aria-current": current },
-        done ? icon("check") : `${at + 1}`, ` ${title}`,
+    const key = `${this.index} ${this.completed.join(" ")}`;
+    if (this.listKey === key) return;
+    this.listKey = key;
+    this.list.replaceChildren(...this.course.lessons.map(({ id, title }, i) => {
+      const done = this.completed.includes(id);
+      const current = i === this.index ? "step" : null;
+      return el("li", {}, el("button", { "data-go": i, "aria-current": current },
+        done ? icon("check") : `${i + 1}`, ` ${title}`,
         done && el("span", { class: "unseen" }, " (completed)")));
     }));
   }
 
-  async #begin() {
+  async #runLesson() {
     const { lesson } = this;
     if (!lesson) return;
-    await this.#order({ action: "lesson", lesson: lesson.id }, this.wait);
+    await this.#sendCommand({ action: "lesson", lesson: lesson.id }, this.wait);
   }
 
-  /** @param {number} at */
-  #answer(at) {
+  /** @param {number} index */
+  #onReply(index) {
     const { lesson } = this;
-    const reply = lesson?.replies[at];
+    const reply = lesson?.replies[index];
     if (!lesson || !reply) return;
     [...this.replies.querySelectorAll("button")].forEach((button, other) => {
-      setAttribute(button, "aria-pressed", other === at);
-      setAttribute(button, "class", other === at ? (reply.right ? "right" : "wrong") : null);
+      setAttribute(button, "aria-pressed", other === index);
+      setAttribute(button, "class", other === index ? (reply.right ? "right" : "wrong") : null);
     });
     setText(this.why, `${reply.right ? "Right." : "Not quite."} ${reply.why}`);
     if (!reply.right) return;
-    if (!this.known.includes(lesson.id)) this.known.push(lesson.id);
-    keep(this.known);
-    const next = this.course.lessons[this.at + 1];
+    if (!this.completed.includes(lesson.id)) this.completed.push(lesson.id);
+    saveCompleted(this.completed);
+    const next = this.course.lessons[this.index + 1];
     if (!next) setText(this.why, `Right. ${reply.why} That was the last lesson.`);
     this.next.hidden = !next;
     setText(this.next, next ? `Next: ${next.title}` : "");
@@ -188,31 +190,32 @@ export class LessonsView extends HTMLElement {
   }
 
   /**
-   * @param {Record<string, string>} wish
-   * @param {HTMLElement} said where the answer goes
+   * @param {Record<string, string>} command
+   * @param {HTMLElement} output where the answer goes
    */
-  async #order(wish, said) {
+  async #sendCommand(command, output) {
     try {
-      const answer = await fetch("api/command", { method: "POST", body: JSON.stringify(wish) });
-      const told = await answer.json();
-      setText(said, answer.ok ? String(told.output).trim() : String(told.error.message));
-      if (answer.ok) await this.#look();
+      const response = await fetch("api/command",
+        { method: "POST", body: JSON.stringify(command) });
+      const body = await response.json();
+      setText(output, response.ok ? String(body.output).trim() : String(body.error.message));
+      if (response.ok) await this.#poll();
     } catch {
-      setText(said, "vizor is not responding: is graftd vizor lessons still running?");
+      setText(output, "vizor is not responding: is graftd vizor lessons still running?");
     }
   }
 
-  async #look() {
-    this.course = await ask() ?? this.course;
+  async #poll() {
+    this.course = await fetchCourse() ?? this.course;
     this.draw();
-    this.#watch();
+    this.#schedulePoll();
   }
 
   /** As long as a lesson is going on. */
-  #watch() {
+  #schedulePoll() {
     clearTimeout(this.timer);
     if (!this.course.running) return;
-    this.timer = setTimeout(() => void this.#look().catch(() => this.#watch()), LOOK_EVERY_MS);
+    this.timer = setTimeout(() => void this.#poll().catch(() => this.#schedulePoll()), POLL_MS);
   }
 }
 
@@ -220,8 +223,8 @@ export class LessonsView extends HTMLElement {
  * The lessons in an element of their own; null when this vizor has none.
  * @returns {Promise<LessonsView|null>}
  */
-export async function lessonsView() {
-  const course = await ask();
+export async function createLessonsView() {
+  const course = await fetchCourse();
   if (!course) return null;
   if (!customElements.get("vizor-learn")) customElements.define("vizor-learn", LessonsView);
   const view = /** @type {LessonsView} */ (document.createElement("vizor-learn"));

@@ -3,13 +3,13 @@
 import {
   bdi, el, icon, muted, panelHead, scrollBox, setAttribute, setText, smallButton,
 } from "../core/dom.js";
-import { roomOf } from "../core/paint.js";
-import { nodeNames, roleWord, termColour } from "../core/roles.js";
-import { visible } from "../core/sanitize.js";
-import { clamp, grouped } from "../core/time.js";
-import { forksOf } from "../core/tree.js";
+import { sizeOf } from "../core/paint.js";
+import { nodeNames, roleLabel, termColor } from "../core/roles.js";
+import { sanitize } from "../core/sanitize.js";
+import { clamp, formatCount } from "../core/time.js";
+import { findForks } from "../core/tree.js";
 import { NODES_SHOWN } from "./cluster.js";
-import { eventsOfTerms } from "../core/search.js";
+import { fetchTermEvents } from "../core/search.js";
 
 const NAME_PX = 104;
 const CELL_PX = 34;
@@ -23,7 +23,7 @@ const FORK_CELL_PX = 37;
 /** @typedef {import("../core/model.js").NodeModel} NodeModel */
 
 /** Number and colour are the term, a solid edge is committed. */
-export class GridView extends HTMLElement {
+export class LogGridView extends HTMLElement {
   constructor() {
     super();
     this.key = "";
@@ -33,9 +33,9 @@ export class GridView extends HTMLElement {
     this.heads = [];
     this.first = 1;
     /** @type {number|null} */
-    this.chosen = null;
+    this.pinnedFirst = null;
     this.table = el("table", { class: "log", "aria-label": "Raft log of each node" });
-    this.where = muted();
+    this.caption = muted();
     /** @type {() => void} */
     this.onMove = () => {};
     this.columns = 0;
@@ -43,12 +43,12 @@ export class GridView extends HTMLElement {
 
   connectedCallback() {
     const go = (/** @type {number|null} */ first) => {
-      this.chosen = first;
+      this.pinnedFirst = first;
       this.onMove();
     };
     const page = () => Math.max(this.columns - 2, 1);
     this.append(
-      panelHead("Replicated log", this.where, el("span", { class: "tail" },
+      panelHead("Replicated log", this.caption, el("span", { class: "tail" },
         smallButton("‹", "earlier indexes", () => go(Math.max(this.first - page(), 1))),
         smallButton("auto", "auto: follow the active indexes", () => go(null)),
         smallButton("›", "later indexes", () => go(this.first + page())))),
@@ -64,34 +64,34 @@ export class GridView extends HTMLElement {
 
   /** @param {Store} store */
   draw(store) {
-    const { width } = roomOf(this);
+    const { width } = sizeOf(this);
     if (width === 0) return;
     const { model } = store;
     const state = store.shownState;
     const names = nodeNames(state).filter((name) => model.nodes.has(name)).slice(0, NODES_SHOWN);
-    const room = Math.floor((width - NAME_PX - 24) / CELL_PX);
-    this.columns = clamp(room, 4, COLUMNS_MAX);
-    this.#place(names, this.columns);
+    const fitting = Math.floor((width - NAME_PX - 24) / CELL_PX);
+    this.columns = clamp(fitting, 4, COLUMNS_MAX);
+    this.#layOut(names, this.columns);
     const nodes = names.map((name) => model.nodes.get(name)).filter((node) => node !== undefined);
-    const span = windowOf(nodes, this.columns, this.chosen);
+    const span = visibleRange(nodes, this.columns, this.pinnedFirst);
     this.first = span.first;
-    this.heads.forEach((head, at) => setText(head, String(span.first + at)));
+    this.heads.forEach((head, i) => setText(head, String(span.first + i)));
     const highest = Math.max(...nodes.map((node) => node.last), 0);
-    const where = `${span.first} to ${Math.min(span.last, highest)} of ${grouped(highest)}`;
-    setText(this.where, store.waiting ? "loading …" : highest === 0 ? "" : where);
+    const caption = `${span.first} to ${Math.min(span.last, highest)} of ${formatCount(highest)}`;
+    setText(this.caption, store.waiting ? "loading …" : highest === 0 ? "" : caption);
     const leader = state?.leader ? model.nodes.get(state.leader) : undefined;
     const reference = leader?.tip ? model.tree.range(leader.tip, span.first, span.last) : null;
     let unknown = false;
-    names.forEach((name, at) => {
-      const row = this.rows[at];
+    names.forEach((name, position) => {
+      const row = this.rows[position];
       const node = model.nodes.get(name);
-      const told = state?.nodes[name];
-      if (!row || !node || !told) return;
-      const leads = told.role === "leader" && told.alive === "up";
-      setText(row.role, name !== state?.leader && leads ? "stale leader" : roleWord(told));
-      setAttribute(row.element, "class", `is-${told.alive}${leads ? " leads" : ""}`);
+      const reported = state?.nodes[name];
+      if (!row || !node || !reported) return;
+      const isLeader = reported.role === "leader" && reported.alive === "up";
+      setText(row.role, name !== state?.leader && isLeader ? "stale leader" : roleLabel(reported));
+      setAttribute(row.element, "class", `is-${reported.alive}${isLeader ? " leads" : ""}`);
       const entries = model.tree.range(node.tip, span.first, span.last);
-      const terms = model.tree.terms.of(node, span.first, span.last);
+      const terms = model.tree.terms.forNode(node, span.first, span.last);
       const peer = leader?.peers.get(name);
       row.cells.forEach((cell, column) => {
         const i = span.first + column;
@@ -100,14 +100,14 @@ export class GridView extends HTMLElement {
         drawCell(cell, i, node, term, entries.get(i), reference?.get(i), peer);
       });
     });
-    if (unknown) void store.learn("terms", eventsOfTerms);
+    if (unknown) void store.prefetch("terms", fetchTermEvents);
   }
 
   /**
    * @param {string[]} names
    * @param {number} columns
    */
-  #place(names, columns) {
+  #layOut(names, columns) {
     const key = JSON.stringify([names, columns]);
     if (key === this.key) return;
     this.key = key;
@@ -123,16 +123,16 @@ export class GridView extends HTMLElement {
  * Which indexes to show: the end of the logs, or where they part when that is far before.
  * @param {NodeModel[]} nodes
  * @param {number} columns
- * @param {number|null} chosen the first index the user wants to see
+ * @param {number|null} pinnedFirst the first index the user wants to see
  */
-function windowOf(nodes, columns, chosen) {
+function visibleRange(nodes, columns, pinnedFirst) {
   const last = Math.max(...nodes.map((node) => node.last), 0);
   const commits = nodes.map((node) => node.commit);
   const high = Math.max(...commits, 0);
   const low = Math.min(...commits.filter((commit) => commit > 0), high);
   let first = last + 2 - columns;
   if (low < first) first = Math.min(first, Math.max(low - 1, high - columns + 4));
-  if (chosen !== null) first = Math.min(chosen, last);
+  if (pinnedFirst !== null) first = Math.min(pinnedFirst, last);
   first = Math.max(first, 1);
   return { first, last: first + columns - 1 };
 }
@@ -162,18 +162,18 @@ class LogRow {
  * @param {import("../core/model.js").Peer|undefined} peer
  */
 function drawCell(cell, i, node, term, entry, reference, peer) {
-  const there = i <= node.last;
+  const present = i <= node.last;
   const marks = [
-    there ? (term > 0 ? `t${termColour(term)}` : "unknown") : "",
-    there && i <= node.commit ? "committed" : there ? "appended" : "",
-    there && i <= node.applied ? "applied" : "",
-    there && entry && reference && entry.h !== reference.h ? "other" : "",
+    present ? (term > 0 ? `t${termColor(term)}` : "unknown") : "",
+    present && i <= node.commit ? "committed" : present ? "appended" : "",
+    present && i <= node.applied ? "applied" : "",
+    present && entry && reference && entry.h !== reference.h ? "other" : "",
     peer && peer.match === i && i > 0 ? "match" : "", peer && peer.next === i ? "next" : "",
   ];
-  setText(cell, there ? String(term || "·") : "");
+  setText(cell, present ? String(term || "·") : "");
   setAttribute(cell, "class", marks.filter(Boolean).join(" ") || null);
-  setAttribute(cell, "title", there ? describe(i, term, entry, i <= node.commit) : null);
-  setAttribute(cell, "data-n", there && entry ? String(entry.n) : null);
+  setAttribute(cell, "title", present ? describe(i, term, entry, i <= node.commit) : null);
+  setAttribute(cell, "data-n", present && entry ? String(entry.n) : null);
 }
 
 /**
@@ -193,7 +193,7 @@ function describe(i, term, entry, committed) {
 /** @param {Entry} entry */
 function titleOf({ i, t, op, key, val, vlen }) {
   const text = key === "" ? op || "entry" : `${op} ${key}${vlen > 0 ? ` = ${val}` : ""}`;
-  return `entry ${i} of term ${t}: ${visible(text, 120)}`;
+  return `entry ${i} of term ${t}: ${sanitize(text, 120)}`;
 }
 
 // ---- forks ----
@@ -203,44 +203,45 @@ export class ForksView extends HTMLElement {
   constructor() {
     super();
     this.key = "";
-    this.where = muted();
+    this.caption = muted();
     this.table = el("table", { class: "log forks", "aria-label": "logs as a tree" });
-    this.stories = el("ul", { class: "stories" });
+    this.descriptions = el("ul", { class: "stories" });
   }
 
   connectedCallback() {
-    this.append(panelHead("Log forks", this.where),
-      scrollBox("log-box", "log forks", this.table), this.stories);
+    this.append(panelHead("Log forks", this.caption),
+      scrollBox("log-box", "log forks", this.table), this.descriptions);
   }
 
   /** @param {Store} store */
   draw(store) {
-    const { width } = roomOf(this);
+    const { width } = sizeOf(this);
     if (width === 0) return;
     const key = `${store.cursorEnd} ${store.replay.tree.version} ${store.waiting} ${width}`;
     if (key === this.key) return;
     this.key = key;
-    const forks = forksOf(store.model, store.cursorEnd);
+    const forks = findForks(store.model, store.cursorEnd);
     const columns = Math.max(Math.floor((width - FORK_NAME_PX - 40) / FORK_CELL_PX), 6);
     const all = [...forks.trunk, ...forks.branches.flatMap((branch) => branch.entries)];
     const last = Math.max(...all.map((entry) => entry.i), 0);
     const earliest = Math.min(...forks.branches.map((branch) => branch.after), last);
     const first = Math.max(Math.min(last - columns + 1, Math.max(earliest - 1, 1)), 1);
     const length = Math.min(columns, last - first + 1);
-    const indexes = Array.from({ length }, (_, at) => first + at);
-    setText(this.where, last === 0 ? "no entries seen yet"
-      : `${grouped(forks.trunk.length)} committed entries, ${forks.branches.length} branches`);
-    const shown = forks.branches.filter((branch) => branch.entries.some((one) =>
-      one.i >= first && one.i <= first + columns));
+    const indexes = Array.from({ length }, (_, i) => first + i);
+    setText(this.caption, last === 0 ? "no entries seen yet"
+      : `${formatCount(forks.trunk.length)} committed entries, ${forks.branches.length} branches`);
+    const shown = forks.branches.filter((branch) => branch.entries.some((entry) =>
+      entry.i >= first && entry.i <= first + columns));
     this.table.replaceChildren(
       el("thead", {}, el("tr", {}, el("td", { class: "corner" }),
         ...indexes.map((i) => el("th", { scope: "col" }, i)))),
-      el("tbody", {}, line("committed", forks.trunk, indexes, true),
-        ...shown.map((branch) => line(branch.lost ? "lost" : "uncommitted", branch.entries,
-          indexes, false)), flagLine(forks.flags, shown, indexes)));
-    const stories = forks.branches.slice().reverse().map((branch) => story(branch, forks.trunk));
+      el("tbody", {}, forkRow("committed", forks.trunk, indexes, true),
+        ...shown.map((branch) => forkRow(branch.lost ? "lost" : "uncommitted", branch.entries,
+          indexes, false)), logEndsRow(forks.logEnds, shown, indexes)));
+    const descriptions = forks.branches.slice().reverse().map((branch) =>
+      describeBranch(branch, forks.trunk));
     const none = el("li", { class: "muted" }, "All logs agree: no observed entry was lost.");
-    this.stories.replaceChildren(...(stories.length > 0 ? stories : [none]));
+    this.descriptions.replaceChildren(...(descriptions.length > 0 ? descriptions : [none]));
   }
 }
 
@@ -250,24 +251,24 @@ export class ForksView extends HTMLElement {
  * @param {number[]} indexes
  * @param {boolean} committed
  */
-function line(name, entries, indexes, committed) {
+function forkRow(name, entries, indexes, committed) {
   const byIndex = new Map(entries.map((entry) => [entry.i, entry]));
-  const look = committed ? "committed" : name === "lost" ? "appended other" : "appended";
+  const className = committed ? "committed" : name === "lost" ? "appended other" : "appended";
   return el("tr", {}, el("th", { scope: "row" }, name), ...indexes.map((i) => {
     const entry = byIndex.get(i);
     if (!entry) return el("td", { class: i === (entries[0]?.i ?? 0) - 1 ? "stem" : null });
-    return el("td", { class: `t${termColour(entry.t)} ${look}`, "data-n": entry.n,
+    return el("td", { class: `t${termColor(entry.t)} ${className}`, "data-n": entry.n,
       title: titleOf(entry) }, entry.t);
   }));
 }
 
 /**
- * @param {Map<number, string[]>} flags
+ * @param {Map<number, string[]>} logEnds
  * @param {Branch[]} branches
  * @param {number[]} indexes
  */
-function flagLine(flags, branches, indexes) {
-  const all = new Map([...flags].map(([i, names]) => [i, [...names]]));
+function logEndsRow(logEnds, branches, indexes) {
+  const all = new Map([...logEnds].map(([i, names]) => [i, [...names]]));
   for (const branch of branches) {
     const i = branch.entries.at(-1)?.i ?? 0;
     if (branch.nodes.length > 0) all.set(i, [...(all.get(i) ?? []), ...branch.nodes]);
@@ -281,19 +282,20 @@ function flagLine(flags, branches, indexes) {
  * @param {Branch} branch
  * @param {Entry[]} trunk
  */
-function story(branch, trunk) {
+function describeBranch(branch, trunk) {
   const [first, last] = [branch.entries[0], branch.entries.at(-1)];
   if (!first || !last) return el("li");
   const range = first.i === last.i ? `Entry ${first.i}` : `Entries ${first.i} to ${last.i}`;
   const winner = trunk.find((entry) => entry.i === first.i);
-  const keys = branch.entries.filter((one) => one.key !== "").slice(0, 4).map((one) => one.key);
+  const keys = branch.entries.filter((entry) => entry.key !== "").slice(0, 4)
+    .map((entry) => entry.key);
   const button = (/** @type {string} */ text, /** @type {number} */ n) =>
     el("button", { class: "small", "data-n": n }, text);
   return el("li", {}, el("b", {}, `${range} of term ${first.t} `,
     branch.lost ? "lost" : "are not committed yet"),
   ` — diverged after ${branch.after}`, keys.length > 0 ? ": " : "",
-  ...keys.flatMap((key, at) => [at > 0 ? ", " : "", bdi(key, 24)]), " ",
+  ...keys.flatMap((key, i) => [i > 0 ? ", " : "", bdi(key, 24)]), " ",
   button("appended", first.n), " ", winner ? button(`replaced: term ${winner.t}`, winner.n) : null,
   branch.nodes.length > 0 ? " still in the log of " : "",
-  ...branch.nodes.flatMap((name, at) => [at > 0 ? ", " : "", bdi(name, 24)]));
+  ...branch.nodes.flatMap((name, i) => [i > 0 ? ", " : "", bdi(name, 24)]));
 }

@@ -1,43 +1,43 @@
 // Rates and durations of what is loaded, on one axis of time with the faults.
 
 import { el, muted, panelHead, scrollBox, setText } from "../core/dom.js";
-import { BINS, commitLags, figuresOf, quantile } from "../core/metrics.js";
-import { colour, Picture, roomOf, ticks } from "../core/paint.js";
+import { BINS, commitLags, computeMetrics, quantile } from "../core/metrics.js";
+import { themeColor, CanvasBox, sizeOf, ticks } from "../core/paint.js";
 import { themeName } from "../core/theme.js";
-import { grouped } from "../core/time.js";
+import { formatCount } from "../core/time.js";
 
 /** While events stream in; a cursor that is moved is followed at once. */
-const EVERY_MS = 500;
+const REDRAW_MS = 500;
 const EVENTS_MAX = 20_000;
 
 /** @typedef {import("../core/store.js").Store} Store */
-/** @typedef {import("../core/metrics.js").Figures} Figures */
+/** @typedef {import("../core/metrics.js").Metrics} Metrics */
 /** @typedef {import("../core/metrics.js").Bin} Bin */
 /** @typedef {[string, string, (bin: Bin, at: number) => number]} Line name, colour, value */
 /** @typedef {{title: string, unit: string, lines: Line[]}} Chart */
 
 /**
  * What half of the times are within, and nearly all.
- * @param {"answer"|"disk"|"travel"} what
+ * @param {"requestUs"|"diskUs"|"networkUs"} field
  * @returns {Line[]}
  */
-function within(what) {
-  return [["p50", "info", (bin) => quantile(bin[what], 0.5) / 1000],
-    ["p99", "warn", (bin) => quantile(bin[what], 0.99) / 1000]];
+function percentileLines(field) {
+  return [["p50", "info", (bin) => quantile(bin[field], 0.5) / 1000],
+    ["p99", "warn", (bin) => quantile(bin[field], 0.99) / 1000]];
 }
 
-/** @param {Figures} figures */
-function chartsOf(figures) {
-  const second = (figures.to - figures.from) / BINS / 1e6;
-  const lags = commitLags(figures.bins);
+/** @param {Metrics} metrics */
+function chartsOf(metrics) {
+  const second = (metrics.to - metrics.from) / BINS / 1e6;
+  const lags = commitLags(metrics.bins);
   /** @type {Chart[]} */
   const charts = [
     { title: "Events", unit: "per second", lines: [["all", "info", (bin) => bin.events / second]] },
     { title: "Client responses", unit: "per second", lines: [
       ["ok", "ok", (bin) => bin.ok / second], ["other", "bad", (bin) => bin.other / second]] },
-    { title: "Request latency", unit: "ms", lines: within("answer") },
-    { title: "Disk write latency", unit: "ms", lines: within("disk") },
-    { title: "Network latency", unit: "ms", lines: within("travel") },
+    { title: "Request latency", unit: "ms", lines: percentileLines("requestUs") },
+    { title: "Disk write latency", unit: "ms", lines: percentileLines("diskUs") },
+    { title: "Network latency", unit: "ms", lines: percentileLines("networkUs") },
     { title: "Replication lag", unit: "entries", lines: [
       ["entries", "info", (_, at) => lags[at] ?? NaN]] },
   ];
@@ -51,8 +51,8 @@ export class MetricsView extends HTMLElement {
     this.key = "";
     this.summary = muted();
     this.charts = el("div", { class: "charts" });
-    /** @type {{title: HTMLElement, note: HTMLElement, picture: Picture}[]} */
-    this.places = [];
+    /** @type {{title: HTMLElement, note: HTMLElement, picture: CanvasBox}[]} */
+    this.panels = [];
   }
 
   connectedCallback() {
@@ -65,10 +65,10 @@ export class MetricsView extends HTMLElement {
    * @param {number} now ms
    */
   draw(store, now) {
-    const { width } = roomOf(this);
+    const { width } = sizeOf(this);
     const key = [store.cursorEnd, store.journal.first, width, themeName(),
-      ...this.places.map(({ picture }) => roomOf(picture.box).height)].join(" ");
-    const wait = store.paused ? 0 : EVERY_MS;
+      ...this.panels.map(({ picture }) => sizeOf(picture.box).height)].join(" ");
+    const wait = store.paused ? 0 : REDRAW_MS;
     if (width === 0 || key === this.key || now - this.drawnAt < wait) return;
     this.key = key;
     this.drawnAt = now;
@@ -81,65 +81,65 @@ export class MetricsView extends HTMLElement {
         if (event) yield event;
       }
     };
-    const figures = figuresOf(events(), journal.timeAt(Math.max(first, journal.first)),
+    const metrics = computeMetrics(events(), journal.timeAt(Math.max(first, journal.first)),
       journal.timeAt(end - 1));
-    const { total } = figures;
-    setText(this.summary, `last ${grouped(end - first)} events, ` +
-      `${((figures.to - figures.from) / 1e6).toFixed(1)} s: ${total.elections} elections, ` +
-      `${grouped(total.ok)} responses ok, ${grouped(total.other)} other, ` +
-      `${grouped(total.lost)} messages lost`);
-    const charts = chartsOf(figures);
-    while (this.places.length < charts.length) this.#place();
-    charts.forEach((chart, at) => this.#paint(chart, figures, store, at));
+    const { total } = metrics;
+    setText(this.summary, `last ${formatCount(end - first)} events, ` +
+      `${((metrics.to - metrics.from) / 1e6).toFixed(1)} s: ${total.elections} elections, ` +
+      `${formatCount(total.ok)} responses ok, ${formatCount(total.other)} other, ` +
+      `${formatCount(total.lost)} messages lost`);
+    const charts = chartsOf(metrics);
+    while (this.panels.length < charts.length) this.#addPanel();
+    charts.forEach((chart, i) => this.#paint(chart, metrics, store, i));
   }
 
-  #place() {
-    const place = { title: el("h3"), note: el("p", { class: "muted small-text" }),
-      picture: new Picture("chart") };
-    this.places.push(place);
-    this.charts.append(el("section", {}, place.title, place.picture.box, place.note));
+  #addPanel() {
+    const panel = { title: el("h3"), note: el("p", { class: "muted small-text" }),
+      picture: new CanvasBox("chart") };
+    this.panels.push(panel);
+    this.charts.append(el("section", {}, panel.title, panel.picture.box, panel.note));
   }
 
   /**
    * @param {Chart} chart
-   * @param {Figures} figures
+   * @param {Metrics} metrics
    * @param {Store} store
    * @param {number} at
    */
-  #paint(chart, figures, store, at) {
-    const place = this.places[at];
-    const context = place?.picture.begin();
-    if (!place || !context) return;
-    const { width, height } = place.picture;
-    const series = chart.lines.map(([, , value]) => figures.bins.map(value));
+  #paint(chart, metrics, store, at) {
+    const panel = this.panels[at];
+    const context = panel?.picture.begin();
+    if (!panel || !context) return;
+    const { width, height } = panel.picture;
+    const series = chart.lines.map(([, , value]) => metrics.bins.map(value));
     const peak = Math.max(...series.flat().filter(Number.isFinite), 0);
     const top = peak > 0 ? peak * 1.1 : 1;
     const y = (/** @type {number} */ value) => height - 6 - (value / top) * (height - 14);
     const x = (/** @type {number} */ bin) => 44 + (bin / BINS) * (width - 48);
     context.textAlign = "right";
     for (const tick of ticks(0, top, 3)) {
-      context.fillStyle = colour("line");
+      context.fillStyle = themeColor("line");
       context.fillRect(44, Math.round(y(tick)), width - 48, 1);
-      context.fillStyle = colour("muted");
+      context.fillStyle = themeColor("muted");
       context.fillText(String(Number(tick.toPrecision(3))), 40, y(tick) + 4);
     }
     context.textAlign = "left";
     series.forEach((values, line) => {
-      context.strokeStyle = context.fillStyle = colour(chart.lines[line]?.[1] ?? "info");
+      context.strokeStyle = context.fillStyle = themeColor(chart.lines[line]?.[1] ?? "info");
       context.lineWidth = 1.5;
       paintLine(context, values, x, y);
     });
-    const cursor = (store.cursorAt - figures.from) / (figures.to - figures.from);
-    context.fillStyle = colour("info");
+    const cursor = (store.cursorAt - metrics.from) / (metrics.to - metrics.from);
+    context.fillStyle = themeColor("info");
     if (cursor >= 0 && cursor <= 1) context.fillRect(x(cursor * BINS) - 0.5, 2, 1.5, height - 4);
-    setText(place.title, `${chart.title}, ${chart.unit}`);
-    const words = chart.lines.map(([name], line) => {
-      const told = (series[line] ?? []).filter(Number.isFinite);
-      return told.length === 0 ? `${name}: none`
-        : `${name}: max ${Number(Math.max(...told).toPrecision(3))}`;
+    setText(panel.title, `${chart.title}, ${chart.unit}`);
+    const text = chart.lines.map(([name], line) => {
+      const values = (series[line] ?? []).filter(Number.isFinite);
+      return values.length === 0 ? `${name}: none`
+        : `${name}: max ${Number(Math.max(...values).toPrecision(3))}`;
     }).join(" · ");
-    setText(place.note, words);
-    place.picture.describe(`${chart.title}, ${chart.unit}: ${words}`);
+    setText(panel.note, text);
+    panel.picture.describe(`${chart.title}, ${chart.unit}: ${text}`);
   }
 }
 

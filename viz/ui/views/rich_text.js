@@ -2,8 +2,8 @@
 // expert's views.
 
 import { el } from "../core/dom.js";
-import { termColour } from "../core/roles.js";
-import { visible } from "../core/sanitize.js";
+import { termColor } from "../core/roles.js";
+import { sanitize } from "../core/sanitize.js";
 
 const PART_MAX = 300;
 
@@ -14,8 +14,8 @@ const PART_MAX = 300;
  * A number stays with its unit.
  * @param {string} text
  */
-function whole(text) {
-  return visible(text, PART_MAX)
+function cleanText(text) {
+  return sanitize(text, PART_MAX)
     .replace(/(\d) (ms|s|seconds|minutes|hours|days|[kMG]B)\b/g, "$1\u00a0$2");
 }
 
@@ -24,23 +24,23 @@ function whole(text) {
  * @param {string} view
  * @param {string} [id]
  */
-export function addressOf(view, id = "") {
+export function viewLink(view, id = "") {
   const fields = new URLSearchParams(id === "" ? { view } : { at: id, view });
   return `#${fields.toString().replaceAll("%2F", "/")}`;
 }
 
 /** @param {Part} part */
-function linked(part) {
-  if (typeof part === "string") return whole(part);
+function renderPart(part) {
+  if (typeof part === "string") return cleanText(part);
   const { t, term = 0, ids: [id] = [], strong } = part;
-  const look = term > 0 ? `in-term t${termColour(term)}` : "w";
+  const className = term > 0 ? `in-term t${termColor(term)}` : "w";
   if (id === undefined) {
-    if (term > 0) return el("span", { class: look }, whole(t));
-    return strong ? el("b", {}, whole(t)) : whole(t);
+    if (term > 0) return el("span", { class: className }, cleanText(t));
+    return strong ? el("b", {}, cleanText(t)) : cleanText(t);
   }
   const title = term > 0 ? "Each election starts a new term." : null;
-  const link = el("a", { class: look, title }, whole(t));
-  link.href = addressOf("events", id);
+  const link = el("a", { class: className, title }, cleanText(t));
+  link.href = viewLink("events", id);
   return strong ? el("b", {}, link) : link;
 }
 
@@ -48,8 +48,8 @@ function linked(part) {
  * A text whose parts lead to their proof.
  * @param {Text} [text]
  */
-export function proved(text = []) {
-  return text.map(linked);
+export function renderText(text = []) {
+  return text.map(renderPart);
 }
 
 /**
@@ -57,26 +57,26 @@ export function proved(text = []) {
  * @param {Text} [text]
  * @param {boolean} [likely]
  */
-export function reasons(text = [], likely = false) {
+export function renderReason(text = [], likely = false) {
   const [first, ...rest] = text;
-  if (!likely) return proved(text);
+  if (!likely) return renderText(text);
   return [el("span", { class: "guess" }, "likely"),
-    ...proved(typeof first === "string" ? [first.replace(/^Likely /, ""), ...rest] : text)];
+    ...renderText(typeof first === "string" ? [first.replace(/^Likely /, ""), ...rest] : text)];
 }
 
 /**
  * The words alone.
  * @param {Text} [text]
  */
-export function plain(text = []) {
-  return text.map((part) => whole(typeof part === "string" ? part : part.t)).join("");
+export function plainText(text = []) {
+  return text.map((part) => cleanText(typeof part === "string" ? part : part.t)).join("");
 }
 
 /**
  * Sentences that each stay on one line while it fits.
  * @param {Text[]} texts
  */
-export function headline(texts) {
-  return texts.flatMap((text) => plain(text).split(/(?<=[^.]\.) (?=\S)/))
+export function renderHeadline(texts) {
+  return texts.flatMap((text) => plainText(text).split(/(?<=[^.]\.) (?=\S)/))
     .flatMap((sentence) => [el("span", { class: "say" }, sentence), " "]);
 }

@@ -1,16 +1,16 @@
 // The whole record, as one line of time: how many events, elections, faults, broken rules; and
 // the cursor, which every view follows.
 
-import { barsOf, ordinalAt } from "../core/metrics.js";
+import { histogramBars, ordinalAt } from "../core/metrics.js";
 import { el, icon, iconPath, setAttribute, setIcon, setText } from "../core/dom.js";
-import { BROKEN, ELECTION, FAULT, NOTABLE, PRESENT } from "../core/schema.js";
+import { VIOLATION, ELECTION, FAULT, NOTABLE, PRESENT } from "../core/schema.js";
 import { keyButton } from "../core/shortcuts.js";
-import { colour, disc, Picture, roomOf } from "../core/paint.js";
-import { ask } from "../core/payloads.js";
-import { clamp, grouped, timeOfDay } from "../core/time.js";
+import { themeColor, fillCircle, CanvasBox, sizeOf } from "../core/paint.js";
+import { fetchJson } from "../core/payloads.js";
+import { clamp, formatCount, timeOfDay } from "../core/time.js";
 
 const BAR_PX = 3;
-const ASK_EVERY_MS = 5000;
+const HISTOGRAM_EVERY_MS = 5000;
 /** More rows than this are counted by samples. */
 const SAMPLES_MAX = 50_000;
 /** @type {[string, number][]} what one second of watching is in the cluster, in seconds */
@@ -19,10 +19,10 @@ const SPEEDS = [["1×", 1], ["1/10×", 0.1], ["1/100×", 0.01], ["1/1000×", 0.0
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {{x: number, flags: number, n: number}} Mark */
 
-export class ScrubView extends HTMLElement {
+export class ScrubberView extends HTMLElement {
   constructor() {
     super();
-    this.picture = new Picture("events over time");
+    this.picture = new CanvasBox("events over time");
     this.slider = el("div", { class: "slider", role: "slider", tabindex: 0,
       "aria-label": "timeline cursor", "aria-valuemin": 0, "aria-valuemax": 0, "aria-valuenow": 0 },
     this.picture.box);
@@ -35,10 +35,13 @@ export class ScrubView extends HTMLElement {
     this.bins = [];
     /** @type {Mark[]} */
     this.marks = [];
-    /** @type {import("../core/metrics.js").Density|null} of the whole record, where it is longer */
-    this.density = null;
-    this.askedAt = -ASK_EVERY_MS;
-    this.counted = "";
+    /**
+     * vizor's histogram of the entire event log; null if all events are loaded.
+     * @type {import("../core/metrics.js").Histogram|null}
+     */
+    this.histogram = null;
+    this.fetchedAt = -HISTOGRAM_EVERY_MS;
+    this.binsKey = "";
     this.from = 0;
     this.to = 1;
     /** @type {(n: number) => void} */
@@ -51,18 +54,18 @@ export class ScrubView extends HTMLElement {
     this.append(el("div", { class: "steps" }, arrow("Shift+ArrowLeft"), arrow("ArrowLeft"),
       this.play, arrow("ArrowRight"), arrow("Shift+ArrowRight"), this.speed),
     this.slider, this.text);
-    const move = (/** @type {PointerEvent} */ press) => this.#moveTo(press.offsetX);
-    this.slider.addEventListener("pointerdown", (press) => {
-      this.slider.setPointerCapture(press.pointerId);
-      move(press);
+    const move = (/** @type {PointerEvent} */ event) => this.#moveTo(event.offsetX);
+    this.slider.addEventListener("pointerdown", (event) => {
+      this.slider.setPointerCapture(event.pointerId);
+      move(event);
     });
-    this.slider.addEventListener("pointermove", (press) => {
-      if (press.buttons & 1 && this.slider.hasPointerCapture(press.pointerId)) move(press);
+    this.slider.addEventListener("pointermove", (event) => {
+      if (event.buttons & 1 && this.slider.hasPointerCapture(event.pointerId)) move(event);
     });
-    new ResizeObserver(() => (this.counted = "")).observe(this.slider);
+    new ResizeObserver(() => (this.binsKey = "")).observe(this.slider);
   }
 
-  get factor() {
+  get speedFactor() {
     return Number(this.speed.value) || 1;
   }
 
@@ -74,8 +77,8 @@ export class ScrubView extends HTMLElement {
     const us = this.from + (x / Math.max(this.picture.width, 1)) * (this.to - this.from);
     const { journal } = store;
     // As vizor's bars have it, and to the event where it is loaded.
-    const far = this.density ? ordinalAt(this.density, us, journal.end) : -1;
-    const n = near ? near.n : far >= 0 && !journal.has(far) ? far
+    const estimate = this.histogram ? ordinalAt(this.histogram, us, journal.end) : -1;
+    const n = near ? near.n : estimate >= 0 && !journal.has(estimate) ? estimate
       : journal.nearest(journal.atTime(us) + 1, -1, PRESENT);
     if (n >= 0 && !store.loading) this.onSelect(n);
   }
@@ -87,18 +90,18 @@ export class ScrubView extends HTMLElement {
   draw(store, now) {
     this.store = store;
     const { journal } = store;
-    if (journal.end === 0 || roomOf(this).width === 0) return;
+    if (journal.end === 0 || sizeOf(this).width === 0) return;
     const context = this.picture.begin();
     if (!context) return;
-    this.#askAll(store, now);
-    this.#count(store);
+    this.#fetchHistogram(store, now);
+    this.#computeBins(store);
     this.#paint(context, store);
     const cursor = store.cursor;
     const live = store.selected < 0 && !store.paused;
     setAttribute(this.slider, "aria-valuemin", journal.first);
     setAttribute(this.slider, "aria-valuemax", journal.end - 1);
     setAttribute(this.slider, "aria-valuenow", Math.max(cursor, journal.first));
-    const text = `event ${grouped(cursor + 1)} of ${grouped(journal.end)} · ` +
+    const text = `event ${formatCount(cursor + 1)} of ${formatCount(journal.end)} · ` +
       timeOfDay(store.cursorAt);
     setText(this.text, text);
     setAttribute(this.slider, "aria-valuetext", live ? "live" : text);
@@ -111,32 +114,34 @@ export class ScrubView extends HTMLElement {
    * @param {Store} store
    * @param {number} now
    */
-  #askAll(store, now) {
-    const part = store.phase.name === "live" && (store.hasEarlier || store.journal.folds.size > 0);
-    if (!part) this.density = null;
-    if (!part || now - this.askedAt < ASK_EVERY_MS) return;
-    this.askedAt = now;
-    ask(`histogram?all&bins=${Math.min(Math.ceil(this.picture.width / BAR_PX), 1000)}`)
-      .then((density) => {
-        this.density = density;
-        this.counted = "";
+  #fetchHistogram(store, now) {
+    const isPartial = store.phase.name === "live" &&
+      (store.hasEarlier || store.journal.folds.size > 0);
+    if (!isPartial) this.histogram = null;
+    if (!isPartial || now - this.fetchedAt < HISTOGRAM_EVERY_MS) return;
+    this.fetchedAt = now;
+    fetchJson(`histogram?all&bins=${Math.min(Math.ceil(this.picture.width / BAR_PX), 1000)}`)
+      .then((histogram) => {
+        this.histogram = histogram;
+        this.binsKey = "";
         store.changed();
       }, () => {});
   }
 
   /** @param {Store} store */
-  #count(store) {
+  #computeBins(store) {
     const { journal } = store;
     const key = [journal.end, journal.first, this.picture.width, store.elections.length].join(" ");
-    if (key === this.counted) return;
-    this.counted = key;
-    const { density } = this;
-    const bars = density ? barsOf(density) : [];
+    if (key === this.binsKey) return;
+    this.binsKey = key;
+    const { histogram } = this;
+    const bars = histogram ? histogramBars(histogram) : [];
     // What vizor counted the page need not count again.
-    const counted = density ? density.begin_us + bars.length * density.width_us : -Infinity;
-    this.from = Math.min(density?.begin_us ?? Infinity,
+    const histogramEnd = histogram ? histogram.begin_us + bars.length * histogram.width_us
+      : -Infinity;
+    this.from = Math.min(histogram?.begin_us ?? Infinity,
       journal.timeAt(journal.nearest(journal.first - 1, 1, PRESENT)));
-    this.to = Math.max(journal.timeAt(journal.end - 1), counted, this.from + 1);
+    this.to = Math.max(journal.timeAt(journal.end - 1), histogramEnd, this.from + 1);
     const { width } = this.picture;
     this.bins = new Array(Math.max(Math.ceil(width / BAR_PX), 1)).fill(0);
     this.marks = store.elections.filter(({ n, at }) => !journal.has(n) && at >= this.from)
@@ -149,12 +154,12 @@ export class ScrubView extends HTMLElement {
       this.bins[bin] = (this.bins[bin] ?? 0) + count;
     };
     for (const [us, count] of bars) add(us, count);
-    for (let n = journal.atTime(counted); n < journal.end; n += stride) {
-      const weight = journal.flags(n) & NOTABLE && !density ? 3 : 1;
+    for (let n = journal.atTime(histogramEnd); n < journal.end; n += stride) {
+      const weight = journal.flags(n) & NOTABLE && !histogram ? 3 : 1;
       if (journal.has(n)) add(journal.timeAt(n), stride * weight);
     }
     for (let n = journal.first - 1; this.marks.length < 400;) {
-      n = journal.nearest(n, 1, ELECTION | FAULT | BROKEN);
+      n = journal.nearest(n, 1, ELECTION | FAULT | VIOLATION);
       if (n < 0) break;
       this.marks.push({ x: (journal.timeAt(n) - this.from) * scale, flags: journal.flags(n), n });
     }
@@ -170,21 +175,21 @@ export class ScrubView extends HTMLElement {
     this.#paintFaults(context, store, base);
     const highest = Math.max(...this.bins, 1);
     const x = ((store.cursorAt - this.from) / (this.to - this.from)) * width;
-    this.bins.forEach((count, at) => {
+    this.bins.forEach((count, i) => {
       if (count === 0) return;
       const tall = Math.max(Math.sqrt(count / highest) * (base - 14), 1);
-      context.fillStyle = at * BAR_PX <= x ? colour("muted") : colour("line");
-      context.fillRect(at * BAR_PX, base - tall, BAR_PX - 1, tall);
+      context.fillStyle = i * BAR_PX <= x ? themeColor("muted") : themeColor("line");
+      context.fillRect(i * BAR_PX, base - tall, BAR_PX - 1, tall);
     });
     for (const mark of this.marks) {
-      if (mark.flags & (ELECTION | BROKEN)) this.#paintMark(context, mark);
+      if (mark.flags & (ELECTION | VIOLATION)) this.#paintMark(context, mark);
     }
-    context.fillStyle = colour("line");
+    context.fillStyle = themeColor("line");
     context.fillRect(0, base, width, 3);
-    context.fillStyle = colour("info");
+    context.fillStyle = themeColor("info");
     context.fillRect(0, base, Math.min(x, width), 3);
     context.fillRect(Math.min(x, width - 1) - 0.75, 2, 1.5, height - 4);
-    disc(context, clamp(x, 6, width - 6), base + 1.5, 6);
+    fillCircle(context, clamp(x, 6, width - 6), base + 1.5, 6);
   }
 
   /**
@@ -192,16 +197,16 @@ export class ScrubView extends HTMLElement {
    * @param {Mark} mark
    */
   #paintMark(context, mark) {
-    const broken = (mark.flags & BROKEN) !== 0;
+    const isViolation = (mark.flags & VIOLATION) !== 0;
     context.save();
     context.translate(clamp(mark.x - 6, 0, this.picture.width - 12), 0);
     context.scale(0.75, 0.75);
-    context.strokeStyle = colour(broken ? "bad" : "text");
+    context.strokeStyle = themeColor(isViolation ? "bad" : "text");
     context.fillStyle = context.strokeStyle;
     context.lineWidth = 1.6;
-    const path = new Path2D(iconPath(broken ? "cross" : "crown"));
+    const path = new Path2D(iconPath(isViolation ? "cross" : "crown"));
     context.stroke(path);
-    if (!broken) context.fill(path);
+    if (!isViolation) context.fill(path);
     context.restore();
   }
 
@@ -213,7 +218,7 @@ export class ScrubView extends HTMLElement {
   #paintFaults(context, store, base) {
     const open = new Map();
     const band = (/** @type {number} */ from, /** @type {number} */ to) => {
-      context.fillStyle = colour("bad-ground");
+      context.fillStyle = themeColor("bad-ground");
       context.fillRect(from, 0, Math.max(to - from, 2), base);
     };
     for (const mark of this.marks) {
@@ -224,7 +229,7 @@ export class ScrubView extends HTMLElement {
       if (type === "fault.end" && open.has(mid)) band(open.get(mid), mark.x);
       if (type === "fault.end") open.delete(mid);
       if (!type.startsWith("node.")) continue;
-      context.fillStyle = colour(type === "node.stop" ? "bad" : "edge");
+      context.fillStyle = themeColor(type === "node.stop" ? "bad" : "edge");
       context.fillRect(mark.x - 1, 2, 2, 8);
     }
     for (const from of open.values()) band(from, this.picture.width);

@@ -3,9 +3,9 @@
 import { el, muted, panelHead, setText } from "../core/dom.js";
 import { keyButton } from "../core/shortcuts.js";
 import { nodeNames } from "../core/roles.js";
-import { clamp, grouped } from "../core/time.js";
-import { axisOf, collect } from "../core/lanes.js";
-import { colour, disc, Picture, roomOf } from "../core/paint.js";
+import { clamp, formatCount } from "../core/time.js";
+import { createAxis, buildScene } from "../core/lanes.js";
+import { themeColor, fillCircle, CanvasBox, sizeOf } from "../core/paint.js";
 import { themeName } from "../core/theme.js";
 import { NODES_SHOWN } from "./cluster.js";
 import {
@@ -24,7 +24,7 @@ const HIT_PX = 9;
 export class SpaceTimeView extends HTMLElement {
   constructor() {
     super();
-    this.picture = new Picture("space–time diagram");
+    this.picture = new CanvasBox("space–time diagram");
     this.legend = muted();
     this.span = SPAN_FIRST_US;
     /** @type {number|null} the left edge, µs; null: it follows the cursor */
@@ -51,17 +51,17 @@ export class SpaceTimeView extends HTMLElement {
       else this.zoom(wheel.deltaY > 0 ? 1.25 : 0.8);
     }, { passive: false });
     this.#listenToDrags(canvas);
-    new ResizeObserver(() => this.#moved()).observe(this.picture.box);
+    new ResizeObserver(() => this.#invalidate()).observe(this.picture.box);
   }
 
   /** @param {HTMLCanvasElement} canvas */
   #listenToDrags(canvas) {
     let from = NaN;
     let moved = 0;
-    canvas.addEventListener("pointerdown", (press) => {
-      from = press.offsetX;
+    canvas.addEventListener("pointerdown", (event) => {
+      from = event.offsetX;
       moved = 0;
-      canvas.setPointerCapture(press.pointerId);
+      canvas.setPointerCapture(event.pointerId);
     });
     canvas.addEventListener("pointermove", (move) => {
       if (Number.isNaN(from)) return;
@@ -71,7 +71,7 @@ export class SpaceTimeView extends HTMLElement {
     });
     canvas.addEventListener("pointerup", (release) => {
       from = NaN;
-      if (moved <= 4) this.#hit(release.offsetX, release.offsetY);
+      if (moved <= 4) this.#selectAt(release.offsetX, release.offsetY);
     });
   }
 
@@ -79,17 +79,17 @@ export class SpaceTimeView extends HTMLElement {
    * @param {number} x
    * @param {number} y
    */
-  #hit(x, y) {
+  #selectAt(x, y) {
     let best = -1;
     let distance = HIT_PX;
     for (const mark of this.marks) {
-      const away = Math.hypot(mark.x - x, mark.y - y);
-      if (away < distance) [best, distance] = [mark.n, away];
+      const offset = Math.hypot(mark.x - x, mark.y - y);
+      if (offset < distance) [best, distance] = [mark.n, offset];
     }
     if (best >= 0) this.onSelect(best);
   }
 
-  #moved() {
+  #invalidate() {
     this.key = "";
     this.onMove();
   }
@@ -99,31 +99,31 @@ export class SpaceTimeView extends HTMLElement {
     const before = this.span;
     this.span = clamp(this.span * factor, SPAN_MIN_US, SPAN_MAX_US);
     if (this.start !== null) this.start += (before - this.span) / 2;
-    this.#moved();
+    this.#invalidate();
   }
 
-  /** @param {number} share of the window */
-  pan(share) {
-    if (this.start !== null) this.start += share * this.span;
-    this.#moved();
+  /** @param {number} fraction of the window */
+  pan(fraction) {
+    if (this.start !== null) this.start += fraction * this.span;
+    this.#invalidate();
   }
 
   fit() {
     this.start = null;
     this.span = SPAN_FIRST_US;
-    this.#moved();
+    this.#invalidate();
   }
 
   toggleAxis() {
     this.steps = !this.steps;
-    this.#moved();
+    this.#invalidate();
   }
 
   /**
    * The left edge: it stays where it is while the cursor is in view.
    * @param {Store} store
    */
-  #edge(store) {
+  #leftEdge(store) {
     const at = store.cursorAt;
     const follows = store.selected < 0;
     const inView = this.start !== null && at >= this.start && at <= this.start + this.span;
@@ -139,11 +139,11 @@ export class SpaceTimeView extends HTMLElement {
    * The window, as a link carries it: how long, from when (0: it follows), in which steps.
    * @returns {(number|undefined)[]}
    */
-  get look() {
+  get viewState() {
     return [this.span, this.start ?? 0, Number(this.steps)];
   }
 
-  set look([span = SPAN_FIRST_US, start, steps]) {
+  set viewState([span = SPAN_FIRST_US, start, steps]) {
     this.span = clamp(span, SPAN_MIN_US, SPAN_MAX_US);
     this.start = start || null;
     this.steps = Boolean(steps);
@@ -151,8 +151,8 @@ export class SpaceTimeView extends HTMLElement {
 
   /** @param {Store} store */
   draw(store) {
-    if (roomOf(this.picture.box).width === 0 || store.journal.end === 0) return;
-    const start = this.#edge(store);
+    if (sizeOf(this.picture.box).width === 0 || store.journal.end === 0) return;
+    const start = this.#leftEdge(store);
     if (!Number.isFinite(start)) return;
     const key = [start, this.span, this.steps, store.cursorEnd, store.onlyCauses, store.journal.end,
       store.generation, themeName(), store.waiting].join(" ");
@@ -161,7 +161,7 @@ export class SpaceTimeView extends HTMLElement {
     const context = this.picture.begin();
     if (!context) return;
     const names = nodeNames(store.shownState).slice(0, NODES_SHOWN);
-    const scene = collect(store, start, start + this.span, names);
+    const scene = buildScene(store, start, start + this.span, names);
     if (scene.missing >= 0 && store.phase.name === "live") {
       // Drawn again when the events have come.
       this.key = "";
@@ -169,8 +169,9 @@ export class SpaceTimeView extends HTMLElement {
     }
     this.#paint(context, store, scene, names);
     setText(this.axisButton, this.steps ? "equal steps" : "by time");
-    const folded = scene.folded > 0 ? ` · ${grouped(scene.folded)} heartbeats hidden` : "";
-    const text = `${spanText(this.span)} · ${grouped(scene.arrows.length)} messages${folded}`;
+    const hidden = scene.hiddenHeartbeats > 0
+      ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden` : "";
+    const text = `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hidden}`;
     setText(this.legend, text);
     this.picture.describe(`space–time diagram of ${names.length} nodes: ${text}`);
   }
@@ -187,7 +188,7 @@ export class SpaceTimeView extends HTMLElement {
     const lane = (/** @type {number} */ at) =>
       TOP + ((at + 0.5) * (height - TOP - BOTTOM)) / Math.max(names.length, 1);
     const start = this.start ?? 0;
-    const axis = axisOf(scene, start, start + this.span, LEFT, right, this.steps);
+    const axis = createAxis(scene, start, start + this.span, LEFT, right, this.steps);
     paintFaults(context, scene, axis, height);
     if (!this.steps) paintTicks(context, start, this.span, axis, height, store.journal.timeAt(
       store.journal.first));
@@ -198,12 +199,12 @@ export class SpaceTimeView extends HTMLElement {
     paintBars(context, scene, axis, lane);
     const chain = new Set(store.chain);
     this.marks = paintArrows(context, store, scene.arrows, axis, lane, chain);
-    this.#dots(context, scene, axis, lane, chain, store);
+    this.#paintDots(context, scene, axis, lane, chain, store);
     context.restore();
     paintNames(context, names, lane);
     const x = axis(store.cursorAt, store.cursor);
     if (x < LEFT - 1 || x > right + 1) return;
-    context.strokeStyle = colour("info");
+    context.strokeStyle = themeColor("info");
     context.lineWidth = 2;
     line(context, x, 4, x, height - BOTTOM + 4);
   }
@@ -216,16 +217,16 @@ export class SpaceTimeView extends HTMLElement {
    * @param {Set<number>} chain
    * @param {Store} store
    */
-  #dots(context, scene, axis, lane, chain, store) {
-    const inkOf = (/** @type {Dot} */ dot) => colour(dot.bad ? "bad" : "text");
+  #paintDots(context, scene, axis, lane, chain, store) {
+    const colorOf = (/** @type {Dot} */ dot) => themeColor(dot.bad ? "bad" : "text");
     const faded = (/** @type {Dot} */ dot) => store.onlyCauses && !chain.has(dot.n);
     for (const dot of scene.dots) {
       const [x, y] = [axis(dot.at, dot.n), lane(dot.lane)];
       context.globalAlpha = faded(dot) ? 0.15 : dot.n >= store.cursorEnd ? 0.4 : 1;
-      context.fillStyle = inkOf(dot);
-      context.strokeStyle = colour("page");
+      context.fillStyle = colorOf(dot);
+      context.strokeStyle = themeColor("page");
       context.lineWidth = 1.5;
-      disc(context, x, y, dot.label === "" ? 3.2 : 4.5);
+      fillCircle(context, x, y, dot.label === "" ? 3.2 : 4.5);
       context.stroke();
       this.marks.push({ x, y, n: dot.n });
     }
@@ -243,7 +244,7 @@ export class SpaceTimeView extends HTMLElement {
       const end = x + width + 8;
       if (taken.some(([on, from, to]) => on === dot.lane && x < to && end > from)) continue;
       taken.push([dot.lane, x, end]);
-      context.fillStyle = inkOf(dot);
+      context.fillStyle = colorOf(dot);
       label(context, dot.label, x, lane(dot.lane) - 12);
     }
   }

@@ -1,14 +1,14 @@
 // The strokes of the space–time diagram.
 
-import { colour, FONT, termFill, ticks } from "../core/paint.js";
-import { visible } from "../core/sanitize.js";
+import { themeColor, FONT, termFill, ticks } from "../core/paint.js";
+import { sanitize } from "../core/sanitize.js";
 import { clamp } from "../core/time.js";
 
 export const LEFT = 62;
 export const TOP = 22;
 export const BOTTOM = 22;
 /** Farther outside than any picture is wide. */
-const FAR = 9999;
+const CLIP_PX = 9999;
 
 /** @typedef {import("../core/lanes.js").Scene} Scene */
 /** @typedef {{x: number, y: number, n: number}} Mark where an event is on the picture, px */
@@ -20,8 +20,8 @@ const FAR = 9999;
  */
 export function paintNames(context, names, lane) {
   context.font = `600 ${FONT}`;
-  context.fillStyle = colour("text");
-  names.forEach((name, at) => context.fillText(visible(name, 9), 8, lane(at) + 4));
+  context.fillStyle = themeColor("text");
+  names.forEach((name, i) => context.fillText(sanitize(name, 9), 8, lane(i) + 4));
   context.font = FONT;
 }
 
@@ -39,9 +39,9 @@ export function paintTicks(context, start, span, axis, height, zero) {
   context.textAlign = "center";
   for (const us of ticks(start - zero, start + span - zero, 6)) {
     const x = axis(us + zero, -1);
-    context.strokeStyle = colour("line");
+    context.strokeStyle = themeColor("line");
     line(context, x, TOP - 6, x, height - BOTTOM + 4);
-    context.fillStyle = colour("muted");
+    context.fillStyle = themeColor("muted");
     context.fillText(`${(us / 1e6).toFixed(digits)} s`, x, height - 6);
   }
   context.textAlign = "left";
@@ -57,10 +57,10 @@ export function paintFaults(context, scene, axis, height) {
   for (const band of scene.faults) {
     const x1 = Math.max(axis(band.from, band.fromN), LEFT);
     const x2 = Math.max(axis(band.to, band.toN), x1 + 2);
-    context.fillStyle = colour("bad-ground");
+    context.fillStyle = themeColor("bad-ground");
     context.fillRect(x1, 2, x2 - x1, height - BOTTOM);
-    context.fillStyle = colour("bad");
-    context.fillText(visible(band.text, 60), x1 + 5, 14);
+    context.fillStyle = themeColor("bad");
+    context.fillText(sanitize(band.text, 60), x1 + 5, 14);
   }
 }
 
@@ -79,7 +79,7 @@ export function paintBars(context, scene, axis, lane) {
     context.fillRect(x1, y - thick / 2, Math.max(x2 - x1, 1), thick);
     context.globalAlpha = 1;
     if (bar.role !== "leader" || !bar.alive) continue;
-    context.strokeStyle = colour("text");
+    context.strokeStyle = themeColor("text");
     context.lineWidth = 1;
     context.strokeRect(x1, y - thick / 2, Math.max(x2 - x1, 1), thick);
   }
@@ -113,29 +113,29 @@ export function paintArrows(context, store, arrows, axis, lane, chain) {
     const y2 = y1 + (lane(arrow.to) - y1) * part;
     marks.push({ x: x1, y: y1, n: arrow.sent }, { x: x2, y: y2, n: arrow.end },
       { x: (x1 + x2) / 2, y: (y1 + y2) / 2, n: arrow.sent });
-    const caused = chain.has(arrow.sent) && chain.has(arrow.end);
+    const inChain = chain.has(arrow.sent) && chain.has(arrow.end);
     // All but the causes fade most, then what is yet to come, then heartbeats.
-    const faded = store.onlyCauses && !caused;
+    const faded = store.onlyCauses && !inChain;
     const alpha = faded ? 0.08 : arrow.sent >= store.cursorEnd ? 0.3 : arrow.routine ? 0.55 : 1;
-    const ink = colour(arrow.lost ? "bad" : arrow.routine ? "edge"
+    const color = themeColor(arrow.lost ? "bad" : arrow.routine ? "edge"
       : /Vote/.test(arrow.kind) ? "warn" : "info");
-    if (many && !caused && !arrow.lost) {
-      reach((paths[ink + alpha] ??= [new Path2D(), ink, alpha])[0], x1, y1, x2, y2);
+    if (many && !inChain && !arrow.lost) {
+      addClippedLine((paths[color + alpha] ??= [new Path2D(), color, alpha])[0], x1, y1, x2, y2);
     } else above.push(() => {
-      context.strokeStyle = context.fillStyle = ink;
+      context.strokeStyle = context.fillStyle = color;
       context.globalAlpha = alpha;
-      context.lineWidth = caused ? 3 : arrow.routine ? 1 : 1.5;
+      context.lineWidth = inChain ? 3 : arrow.routine ? 1 : 1.5;
       // Short dashes take as long as all else: few long ones.
-      context.setLineDash(arrow.lost ? [2, 3] : arrow.answer ? [12, 6] : []);
+      context.setLineDash(arrow.lost ? [2, 3] : arrow.reply ? [12, 6] : []);
       line(context, x1, y1, x2, y2);
       context.setLineDash([]);
       if (arrow.lost) cross(context, x2, y2);
-      else head(context, x1, y1, x2, y2);
+      else arrowHead(context, x1, y1, x2, y2);
     });
   }
   context.lineWidth = 1;
-  for (const [path, ink, alpha] of Object.values(paths)) {
-    context.strokeStyle = ink;
+  for (const [path, color, alpha] of Object.values(paths)) {
+    context.strokeStyle = color;
     context.globalAlpha = alpha;
     context.stroke(path);
   }
@@ -150,7 +150,7 @@ export function paintArrows(context, store, arrows, axis, lane, chain) {
  * @param {number} x2
  * @param {number} y2
  */
-function head(context, x1, y1, x2, y2) {
+function arrowHead(context, x1, y1, x2, y2) {
   const angle = Math.atan2(y2 - y1, x2 - x1);
   context.beginPath();
   context.moveTo(x2, y2);
@@ -178,12 +178,12 @@ function cross(context, x, y) {
  * @param {number} y
  */
 export function label(context, text, x, y) {
-  const ink = context.fillStyle;
+  const color = context.fillStyle;
   context.globalAlpha = 0.85;
-  context.fillStyle = colour("page");
+  context.fillStyle = themeColor("page");
   context.fillRect(x - 2, y - 10, context.measureText(text).width + 4, 13);
   context.globalAlpha = 1;
-  context.fillStyle = ink;
+  context.fillStyle = color;
   context.fillText(text, x, y);
 }
 
@@ -196,7 +196,7 @@ export function label(context, text, x, y) {
  */
 export function line(context, x1, y1, x2, y2) {
   context.beginPath();
-  reach(context, x1, y1, x2, y2);
+  addClippedLine(context, x1, y1, x2, y2);
   context.stroke();
 }
 
@@ -209,9 +209,9 @@ export function line(context, x1, y1, x2, y2) {
  * @param {number} x2
  * @param {number} y2
  */
-function reach(path, x1, y1, x2, y2) {
+function addClippedLine(path, x1, y1, x2, y2) {
   const end = (/** @type {number} */ x, /** @type {number} */ y) => {
-    const near = clamp(x, -FAR, FAR);
+    const near = clamp(x, -CLIP_PX, CLIP_PX);
     return /** @type {const} */ (
       [near, near === x ? y : y1 + ((y2 - y1) * (near - x1)) / (x2 - x1)]);
   };

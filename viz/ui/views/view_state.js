@@ -2,43 +2,46 @@
 // sees the same.
 
 import { idOf } from "../core/causes.js";
-import { isExpert } from "../core/view_registry.js";
+import { isAdvanced } from "../core/view_registry.js";
 import { writeHash } from "../core/url.js";
 
 /** The address follows when nothing more was chosen for this long. */
-const ADDRESS_AFTER_MS = 200;
+const URL_DEBOUNCE_MS = 200;
 
 /**
  * @param {import("../core/store.js").Store} store
  * @param {import("./events.js").EventsView} events
  * @param {import("./spacetime.js").SpaceTimeView} spacetime
- * @param {import("./logs.js").GridView} grid
+ * @param {import("./logs.js").LogGridView} grid
  * @param {import("./keyvalues.js").KeyValueView} keyvalues
  */
-export function lookOf(store, events, spacetime, grid, keyvalues) {
+export function createUrlSync(store, events, spacetime, grid, keyvalues) {
   let timer = 0;
-  const hold = () => clearTimeout(timer);
-  /** @param {boolean} always with the moment, also while the page follows */
-  const hashOf = (always) => {
-    const n = always ? store.cursor : store.selected;
+  const cancelUrlUpdate = () => clearTimeout(timer);
+  /** @param {boolean} includeCursor with the moment, also while the page follows */
+  const buildHash = (includeCursor) => {
+    const n = includeCursor ? store.cursor : store.selected;
     const event = n >= 0 ? store.payloads.peek(n) : undefined;
     const at = event ? idOf(event) : "";
-    const look = [store.open, store.onlyCauses, events.offset, ...spacetime.look, grid.chosen];
-    return writeHash({ filter: store.filterText, mode: store.mode, view: store.view, at, near: n,
-      look: look.map(Number), key: keyvalues.chosen });
+    const viewState = [store.open, store.onlyCauses, events.offset, ...spacetime.viewState,
+      grid.pinnedFirst];
+    return writeHash({ filter: store.filterText, mode: store.mode, view: store.view, at, ordinal: n,
+      viewState: viewState.map(Number), key: keyvalues.selectedKey });
   };
   return {
-    hashOf,
+    buildHash,
     /** The address stays as it is. */
-    hold,
+    cancelUrlUpdate,
 
     /** Not at once: an address takes the browser milliseconds, and it takes only so many. */
-    remember() {
-      hold();
+    scheduleUrlUpdate() {
+      cancelUrlUpdate();
       timer = setTimeout(() => {
-        const hash = hashOf(false);
-        if (hash !== location.hash && isExpert(location.hash)) history.replaceState(null, "", hash);
-      }, ADDRESS_AFTER_MS);
+        const hash = buildHash(false);
+        if (hash !== location.hash && isAdvanced(location.hash)) {
+          history.replaceState(null, "", hash);
+        }
+      }, URL_DEBOUNCE_MS);
     },
 
     /**
@@ -49,9 +52,9 @@ export function lookOf(store, events, spacetime, grid, keyvalues) {
       if (store.selected < 0 || !span) return;
       store.open = Boolean(open);
       store.onlyCauses = Boolean(causes);
-      spacetime.look = [span, start, steps];
+      spacetime.viewState = [span, start, steps];
       spacetime.cursor = store.cursor;
-      grid.chosen = first || null;
+      grid.pinnedFirst = first || null;
       events.offset = offset;
     },
   };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { collect } from "../../core/lanes.js";
+import { buildScene } from "../../core/lanes.js";
 import { ClusterModel } from "../../core/model.js";
 import { reduce } from "../../core/reduce.js";
 import { stateOf } from "../../core/replay.js";
@@ -22,13 +22,13 @@ test("a fault that the node and its maker tell of is one, with names for address
     const model = new ClusterModel(new EntryTree());
     const events = [start(0, "n1", "10.0.0.1"), start(1, "n2", "10.0.0.2"),
       ...order.map((tell, at) => tell(at + 2, "begin"))];
-    events.forEach((one) => model.take(one));
+    events.forEach((one) => model.apply(one));
     assert.deepEqual(stateOf(model, null).faults.map((one) => one.text), ["n2 cut off from n1"]);
-    assert.deepEqual(model.cutLinks().map(([from, to]) => [from, to]), [["n2", "n1"]]);
+    assert.deepEqual(model.faultyLinks().map(([from, to]) => [from, to]), [["n2", "n1"]]);
     // One of another node may have the same id.
-    model.take(fault(4, "n1", "begin", "delay", { peer: "*" }));
+    model.apply(fault(4, "n1", "begin", "delay", { peer: "*" }));
     assert.equal(model.faults.size, 2);
-    model.take(byNode(5, "end"));
+    model.apply(byNode(5, "end"));
     assert.deepEqual([...model.faults.values()].map((one) => one.node), ["n1"]);
   }
 });
@@ -39,11 +39,11 @@ test("a node where nobody listens is gone at once, until it speaks again", () =>
   const conn = (n, error) => event(n, { node: "n1", type: "peer.conn",
     d: { peer: "n2", state: "unreachable", error } });
   [start(0, "n1", "a"), start(1, "n2", "b"), conn(2, "b:12000: timed out")].forEach((one) =>
-    model.take(one));
+    model.apply(one));
   assert.equal(aliveOf(), "up");
-  model.take(conn(3, "b:12000: Connection refused"));
+  model.apply(conn(3, "b:12000: Connection refused"));
   assert.equal(aliveOf(), "silent");
-  model.take(start(4, "n2", "b"));
+  model.apply(start(4, "n2", "b"));
   assert.equal(aliveOf(), "up");
 });
 
@@ -53,7 +53,7 @@ test("the diagram has one band for it, from the first telling to the first end",
     start(1, "n2", "10.0.0.2"), byNode(2, "begin"), byMaker(3, "begin"), byNode(4, "end"),
     start(5, "n1", "10.0.0.1")] });
   const { journal } = shown;
-  const { faults } = collect({ ...shown, paused: null }, journal.timeAt(0), journal.timeAt(5),
+  const { faults } = buildScene({ ...shown, paused: null }, journal.timeAt(0), journal.timeAt(5),
     ["n1", "n2"]);
   assert.deepEqual(faults.map((band) => [band.fromN, band.toN]), [[2, 4]]);
 });

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Pace, roundsOf } from "../../core/frame_scheduler.js";
+import { FrameScheduler, createRoundRobin } from "../../core/frame_scheduler.js";
 
 // A browser of which the test turns the clock: frames, paints and timers wait until they are let go.
 function paced() {
-  const it = { time: 1000, drawn: 0, cost: 0, hurried: false, frames: [], paints: [], timers: [] };
-  it.pace = new Pace({
+  const it = { time: 1000, drawn: 0, cost: 0, isUrgent: false, frames: [], paints: [], timers: [] };
+  it.pace = new FrameScheduler({
     draw: () => {
       it.drawn += 1;
       it.time += it.cost;
     },
-    hurried: () => it.hurried,
-    frame: (code) => it.frames.push(code),
-    painted: (code) => it.paints.push(code),
-    later: (code, ms) => it.timers.push({ code, ms }),
+    isUrgent: () => it.isUrgent,
+    requestFrame: (code) => it.frames.push(code),
+    afterPaint: (code) => it.paints.push(code),
+    setTimer: (code, ms) => it.timers.push({ code, ms }),
     now: () => it.time,
   });
   // One frame, which takes as long as drawing it and painting it.
@@ -27,11 +27,11 @@ function paced() {
 
 test("all that changes before a frame is drawn once", () => {
   const it = paced();
-  for (let i = 0; i < 5; i += 1) it.pace.want();
+  for (let i = 0; i < 5; i += 1) it.pace.request();
   assert.equal(it.frames.length, 1);
   it.frame(0);
   assert.equal(it.drawn, 1);
-  it.pace.want();
+  it.pace.request();
   assert.equal(it.frames.length, 1);
 });
 
@@ -39,9 +39,9 @@ test("after a picture there is a rest, the longer the dearer it was, painting in
   const it = paced();
   it.cost = 3;
   const rests = [5, 13, 17].map((paint) => {
-    it.pace.want();
+    it.pace.request();
     it.frame(paint);
-    it.pace.want();
+    it.pace.request();
     assert.equal(it.frames.length, 0);
     const { code, ms } = it.timers.shift();
     it.time += ms;
@@ -56,29 +56,29 @@ test("after a picture there is a rest, the longer the dearer it was, painting in
 
 test("who comes after the rest does not wait, and nobody rests for long", () => {
   const it = paced();
-  it.pace.want();
+  it.pace.request();
   it.frame(16);
   it.time += 32;
-  it.pace.want();
+  it.pace.request();
   assert.equal(it.frames.length, 1);
   it.frame(5000);
-  it.pace.want();
+  it.pace.request();
   assert.deepEqual(it.timers.map(({ ms }) => ms), [200]);
 });
 
 test("a user who waits for the picture gets it at once", () => {
   const it = paced();
-  it.pace.want();
+  it.pace.request();
   it.frame(80);
-  it.hurried = true;
-  it.pace.want();
+  it.isUrgent = true;
+  it.pace.request();
   assert.equal(it.frames.length, 1);
   assert.equal(it.timers.length, 0);
 });
 
 test("a round is drawn part by part; until the next one only the first part is drawn", () => {
   const drawn = [];
-  const next = roundsOf(["a", "b", "c"], (part) => drawn.push(part));
+  const next = createRoundRobin(["a", "b", "c"], (part) => drawn.push(part));
   assert.deepEqual([next(1000, 1), next(1016, 1), next(1033, 1)], [0, 0, -1]);
   assert.deepEqual(drawn, ["a", "b", "c"]);
   assert.deepEqual([next(1034, 2), next(1072, 3)], [39, 1]);
@@ -88,7 +88,7 @@ test("a round is drawn part by part; until the next one only the first part is d
 
 test("what changes while a round is drawn is drawn in the next one, however long nobody asks", () => {
   const drawn = [];
-  const next = roundsOf(["a", "b"], (part) => drawn.push(part));
+  const next = createRoundRobin(["a", "b"], (part) => drawn.push(part));
   assert.equal(next(1000, 1), 0);
   const wait = next(9000, 2);
   assert.ok(wait > 0);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CHUNK_ROWS, CHUNKS_MAX, Journal, Names } from "../../core/journal.js";
-import { Payloads } from "../../core/payloads.js";
+import { CHUNK_ROWS, CHUNKS_MAX, Journal, StringTable } from "../../core/journal.js";
+import { PayloadCache } from "../../core/payloads.js";
 import { ELECTION, FOLD, GAP, LATE, PRESENT } from "../../core/schema.js";
 import { Rows } from "../../core/table.js";
 import { event, journalOf } from "./support.mjs";
@@ -14,7 +14,7 @@ test("a row gives back what its event said", () => {
   assert.equal(row.node, "n\u0000x");
   assert.equal(row.text, "grüße \u{1f600}");
   assert.equal(row.term, 1);
-  assert.equal(row.kind.word, "commit");
+  assert.equal(row.kind.label, "commit");
   assert.ok(row.flags & LATE);
   assert.equal(journal.row(2), null);
   assert.equal(journal.row(4), null);
@@ -85,7 +85,7 @@ test("beyond a million events the oldest chunk goes, whole", () => {
   assert.equal(journal.folds.size, 0);
   assert.equal(journal.row(0), null);
   const rows = new Rows();
-  rows.renew(journal, ALL);
+  rows.refilter(journal, ALL);
   assert.equal(rows.length, CHUNKS_MAX * 2);
 });
 
@@ -94,26 +94,26 @@ test("a fold takes one row and the room of what it hides", () => {
   journal.putFold({ from: 1, to: 100, counts: {} });
   journal.put(event(100), false);
   const rows = new Rows();
-  rows.renew(journal, ALL);
+  rows.refilter(journal, ALL);
   assert.deepEqual([...rows.list.slice(0, rows.length)], [0, 1, 100]);
   assert.ok(journal.row(1).flags & FOLD);
   assert.equal(journal.count, 2);
 });
 
 test("names beyond the limit share a number instead of growing", () => {
-  const names = new Names();
-  for (let i = 0; i < 6000; i += 1) names.number(`name ${i}`);
+  const names = new StringTable();
+  for (let i = 0; i < 6000; i += 1) names.intern(`name ${i}`);
   assert.equal(names.list.length, 4096);
-  assert.equal(names.number("one more"), 4095);
-  assert.equal(names.number("name 17"), 17);
+  assert.equal(names.intern("one more"), 4095);
+  assert.equal(names.intern("name 17"), 17);
 });
 
 test("payloads keep what was used last and never more than their limit", () => {
-  const payloads = new Payloads(4);
+  const payloads = new PayloadCache(4);
   for (let n = 0; n < 100; n += 1) {
     payloads.put(event(n));
     assert.equal(payloads.get(0)?.n, 0);
-    assert.ok(payloads.young.size + payloads.old.size <= 4);
+    assert.ok(payloads.recent.size + payloads.older.size <= 4);
   }
   assert.equal(payloads.get(1), undefined);
   assert.equal(payloads.get(99)?.n, 99);

@@ -20,7 +20,7 @@ function wired() {
     onUnreadable: () => (it.unreadable += 1),
     onPhase: (phase) => it.phases.push(phase),
     now: () => it.time,
-    later: (code, ms) => it.timers.push({ code, ms, at: it.time + ms }),
+    setTimer: (code, ms) => it.timers.push({ code, ms, at: it.time + ms }),
   });
   it.newest = () => it.sockets[it.sockets.length - 1];
   it.say = (message) => it.newest().onmessage({ data: JSON.stringify(message) });

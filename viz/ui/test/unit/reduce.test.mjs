@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { collect } from "../../core/lanes.js";
+import { buildScene } from "../../core/lanes.js";
 import { ClusterModel } from "../../core/model.js";
-import { reduce, takeHistory } from "../../core/reduce.js";
+import { reduce, addHistory } from "../../core/reduce.js";
 import { EntryTree } from "../../core/tree.js";
 import { event, record, state } from "./support.mjs";
 
@@ -94,9 +94,9 @@ test("liveness changes the state without events", () => {
 test("history opens a fold piece by piece", () => {
   const it = joined();
   reduce(it, { type: "skip", from: 20, to: 90, counts: { commit: 70 }, keyframe: state() });
-  takeHistory(it, range(20, 50));
+  addHistory(it, range(20, 50));
   assert.deepEqual([...it.journal.folds.values()], [{ from: 50, to: 90, counts: {} }]);
-  takeHistory(it, range(50, 90));
+  addHistory(it, range(50, 90));
   assert.equal(it.journal.folds.size, 0);
   assert.equal(it.journal.count, 80);
 });
@@ -104,7 +104,7 @@ test("history opens a fold piece by piece", () => {
 test("history from the middle of a fold leaves two", () => {
   const it = joined();
   reduce(it, { type: "skip", from: 20, to: 90, counts: {}, keyframe: state() });
-  takeHistory(it, range(40, 50));
+  addHistory(it, range(40, 50));
   assert.deepEqual([...it.journal.folds.values()].map(({ from, to }) => [from, to]),
     [[20, 40], [50, 90]]);
 });
@@ -112,7 +112,7 @@ test("history from the middle of a fold leaves two", () => {
 test("messages that make no sense change nothing", () => {
   const it = joined();
   assert.equal(reduce(it, { type: "what" }), "ignored");
-  takeHistory(it, []);
+  addHistory(it, []);
   reduce(it, { type: "events", from: 20, events: [null, { n: "x" }, { n: -1 }, { n: 1e300 }] });
   assert.equal(it.journal.count, 10);
   reduce(it, { type: "state", state: null });
@@ -124,7 +124,7 @@ test("messages that make no sense change nothing", () => {
 test("what vizor read out of a log line changes its node, and nothing that a stranger adds", () => {
   const model = new ClusterModel(new EntryTree());
   const line = (n, type, inferred, d = {}) =>
-    model.take({ ...event(n, { type, d, inferred }), inc: undefined, seq: undefined });
+    model.apply({ ...event(n, { type, d, inferred }), inc: undefined, seq: undefined });
   line(0, "role.change", { role: "leader", term: 2, leader: "n1", commit: 7 }, { to: "leader" });
   const node = model.nodes.get("n1");
   const told = { role: node.role, term: node.term, leader: node.leader, commit: node.commit };
@@ -136,14 +136,14 @@ test("what vizor read out of a log line changes its node, and nothing that a str
 
 test("who speaks of the cluster is no part of it, and a fault is where it is done", () => {
   const model = new ClusterModel(new EntryTree());
-  model.take(event(0));
-  model.take(event(1, { node: "client3", type: "op.invoke", d: { kind: "get", key: "k" } }));
-  model.take(event(2, { node: "vizor", type: "check.unknown" }));
-  model.take(event(3, { node: "n2" }));
+  model.apply(event(0));
+  model.apply(event(1, { node: "client3", type: "op.invoke", d: { kind: "get", key: "k" } }));
+  model.apply(event(2, { node: "vizor", type: "check.unknown" }));
+  model.apply(event(3, { node: "n2" }));
   const d = { id: "f1", kind: "partition", params: { node: "n1", peer: "n2" } };
-  model.take(event(4, { node: "chaos", type: "fault.begin", d }));
+  model.apply(event(4, { node: "chaos", type: "fault.begin", d }));
   assert.deepEqual([...model.nodes.keys()], ["n1", "n2"]);
-  assert.deepEqual(model.cutLinks().map(([from, to]) => from + to), ["n1n2"]);
+  assert.deepEqual(model.faultyLinks().map(([from, to]) => from + to), ["n1n2"]);
 });
 
 test("a node of which nothing was heard for long is no longer shown to lead", () => {
@@ -154,7 +154,7 @@ test("a node of which nothing was heard for long is no longer shown to lead", ()
   reduce(it, { type: "events", from: 0, state: state(), events: [
     tell(0, 0, { type: "role.change", d: { to: "leader" } }),
     tell(1, 0, { node: "n2" }), tell(2, 2000, { node: "n2" }), tell(3, 4000, { node: "n2" })] });
-  const alive = (from, to) => Object.fromEntries(collect(it, at(from), at(to), ["n1", "n2"]).bars
+  const alive = (from, to) => Object.fromEntries(buildScene(it, at(from), at(to), ["n1", "n2"]).bars
     .map((bar) => [`n${bar.lane + 1}`, bar.alive]));
   assert.deepEqual(alive(1000, 2500), { n1: true, n2: true });
   assert.deepEqual(alive(3000, 4500), { n1: false, n2: true });
@@ -163,7 +163,7 @@ test("a node of which nothing was heard for long is no longer shown to lead", ()
 test("a server that was removed is gone as soon as it tells no more", () => {
   const model = new ClusterModel(new EntryTree());
   const tell = (node, type, d = {}) =>
-    model.take({ ...event(1), node, type, seq: 1, inc: 1, at: 1000, d });
+    model.apply({ ...event(1), node, type, seq: 1, inc: 1, at: 1000, d });
   for (const node of ["n1", "n2", "n3"]) tell(node, "node.stat");
   tell("n1", "config.change", { index: 9, voters: ["n1", "n2"], old_voters: ["n1", "n2", "n3"] });
   assert.ok(model.nodes.has("n3"));

@@ -11,10 +11,10 @@ function rowsOf(events, { others = 2, filter = DEFAULT_FILTER } = {}) {
   reduce(shown, { type: "events", from: 0, events });
   const { journal } = shown;
   const rows = new Rows();
-  rows.renew(journal, compileFilter(parseFilter(filter), journal));
+  rows.refilter(journal, compileFilter(parseFilter(filter), journal));
   return Array.from({ length: rows.length }, (_, at) => {
     const { n, text } = journal.row(rows.at(at));
-    return journal.repeated.get(n)?.say(text, others) ?? text;
+    return journal.repeated.get(n)?.describe(text, others) ?? text;
   });
 }
 
@@ -56,7 +56,7 @@ test("many kinds take no more room than there is", () => {
   const shown = record();
   const events = Array.from({ length: 5000 }, (_, n) => event(n, { type: "apply" }));
   reduce(shown, { type: "events", from: 0, events });
-  const { young, old } = shown.heartbeats.repeats;
-  assert.ok(young.size + old.size <= 1024);
+  const { recent, older } = shown.heartbeats.repeats;
+  assert.ok(recent.size + older.size <= 1024);
   assert.equal(shown.journal.repeated.size, 0);
 });

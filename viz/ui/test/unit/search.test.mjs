@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seekerOf } from "../../core/cursor.js";
-import { nearestAt, nearestWith, rawsOf } from "../../core/search.js";
+import { createSeeker } from "../../core/cursor.js";
+import { findNearestRemote, findNearest, searchPatterns } from "../../core/search.js";
 import { source } from "../../core/payloads.js";
 
 // A vizor whose record is [first, end), with matches here; it looks at `reach` events at once.
@@ -25,34 +25,34 @@ function searched(matches, { first = 0, end = 1000, reach = 100 } = {}) {
 
 test("the nearest match is found in either direction, over as many answers as it takes", async () => {
   const { ask, paths } = searched([3, 500, 750]);
-  assert.equal(await nearestAt(ask, "x", 3, 1), 500);
-  assert.equal(await nearestAt(ask, "x", 500, 1), 750);
-  assert.equal(await nearestAt(ask, "x", 750, 1), -1);
-  assert.equal(await nearestAt(ask, "x", 750, -1), 500);
-  assert.equal(await nearestAt(ask, "x", 500, -1), 3);
-  assert.equal(await nearestAt(ask, "x", 3, -1), -1);
+  assert.equal(await findNearestRemote(ask, "x", 3, 1), 500);
+  assert.equal(await findNearestRemote(ask, "x", 500, 1), 750);
+  assert.equal(await findNearestRemote(ask, "x", 750, 1), -1);
+  assert.equal(await findNearestRemote(ask, "x", 750, -1), 500);
+  assert.equal(await findNearestRemote(ask, "x", 500, -1), 3);
+  assert.equal(await findNearestRemote(ask, "x", 3, -1), -1);
   assert.ok(paths.length > 10);
 });
 
 test("a text goes as it is, and no cursor begins at the oldest", async () => {
   const { ask, paths } = searched([0]);
-  assert.equal(await nearestAt(ask, "a&b c", -1, 1), 0);
+  assert.equal(await findNearestRemote(ask, "a&b c", -1, 1), 0);
   assert.match(paths[0], /from=0&q=a%26b%20c$/);
-  assert.equal(await nearestAt(ask, "x", -1, -1), -1);
+  assert.equal(await findNearestRemote(ask, "x", -1, -1), -1);
 });
 
 test("a record that lost its beginning ends where it begins now", async () => {
   const { ask } = searched([], { first: 400 });
-  assert.equal(await nearestAt(ask, "x", 10, -1), -1);
-  assert.equal(await nearestAt(ask, "x", 10, 1), -1);
+  assert.equal(await findNearestRemote(ask, "x", 10, -1), -1);
+  assert.equal(await findNearestRemote(ask, "x", 10, 1), -1);
 });
 
 test("a record from a file is searched by the page", async () => {
   source.local = [{ n: 0, text: "Vote" }, { n: 1 }, { n: 2, d: { key: "vote" } }];
   try {
-    assert.equal(await nearestWith("VOTE", 0, 1), 2);
-    assert.equal(await nearestWith("vote", 2, -1), 0);
-    assert.equal(await nearestWith("vote", 2, 1), -1);
+    assert.equal(await findNearest("VOTE", 0, 1), 2);
+    assert.equal(await findNearest("vote", 2, -1), 0);
+    assert.equal(await findNearest("vote", 2, 1), -1);
   } finally {
     source.local = null;
   }
@@ -63,7 +63,7 @@ test("after the last match comes the first again, and what is nowhere is said", 
   const journal = { count: 4, has: () => true };
   const store = { journal, cursor: 3, position: 4, loading: false, notice: "", changed() {},
     async loadAround() {} };
-  const { find } = seekerOf(store, (n) => (store.cursor = n));
+  const { find } = createSeeker(store, (n) => (store.cursor = n));
   try {
     await find("votes for", 1);
     assert.deepEqual([store.cursor, store.notice], [1, "“votes for”: search wrapped to the start"]);
@@ -84,18 +84,18 @@ test("terms and times are found as the table writes them, letters as vizor keeps
   source.local = [0, 0, 1.4, 61, 3600, 86_400].map((s, n) =>
     ({ n, at: at + s * 1e6, term: n < 3 ? 3 : 30, d: {} }));
   try {
-    assert.equal(await nearestWith("T3", -1, 1), 0);
-    assert.equal(await nearestWith("T3", 6, -1), 2);
-    assert.equal(await nearestWith("T30", -1, 1), 3);
-    assert.equal(await nearestWith("14:56:25", -1, 1), 0);
-    assert.equal(await nearestWith("14:56:25", 0, 1), 1);
-    assert.equal(await nearestWith("14:56:25", 1, 1), 5, "the same time on the next day");
-    assert.equal(await nearestWith("14:56:25.70", 5, -1), 0);
-    assert.equal(await nearestWith("14:57", -1, 1), 3);
-    assert.equal(await nearestWith("14:58", -1, 1), 4, "nothing happened then: what came next");
-    assert.equal(await nearestWith("23:59", -1, 1), 5);
+    assert.equal(await findNearest("T3", -1, 1), 0);
+    assert.equal(await findNearest("T3", 6, -1), 2);
+    assert.equal(await findNearest("T30", -1, 1), 3);
+    assert.equal(await findNearest("14:56:25", -1, 1), 0);
+    assert.equal(await findNearest("14:56:25", 0, 1), 1);
+    assert.equal(await findNearest("14:56:25", 1, 1), 5, "the same time on the next day");
+    assert.equal(await findNearest("14:56:25.70", 5, -1), 0);
+    assert.equal(await findNearest("14:57", -1, 1), 3);
+    assert.equal(await findNearest("14:58", -1, 1), 4, "nothing happened then: what came next");
+    assert.equal(await findNearest("23:59", -1, 1), 5);
   } finally {
     source.local = null;
   }
-  assert.deepEqual(rawsOf('Zürich "x"'), ['Z\\u00fcrich "x"', 'Z\\u00fcrich \\"x\\"']);
+  assert.deepEqual(searchPatterns('Zürich "x"'), ['Z\\u00fcrich "x"', 'Z\\u00fcrich \\"x\\"']);
 });

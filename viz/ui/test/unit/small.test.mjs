@@ -1,25 +1,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { barsOf, ordinalAt } from "../../core/metrics.js";
+import { histogramBars, ordinalAt } from "../../core/metrics.js";
 import { BINDINGS, bindingOf, keyOf } from "../../core/shortcuts.js";
 import { ClusterModel } from "../../core/model.js";
-import { nodeNames, roleWord, termColour } from "../../core/roles.js";
+import { nodeNames, roleLabel, termColor } from "../../core/roles.js";
 import { indexOf, isReply, keysOf, kindOf, summaryOf } from "../../core/schema.js";
-import { age, grouped, Rate, ServerClock, timeOf, timeOfDay } from "../../core/time.js";
+import { formatAge, formatCount, Rate, ServerClock, formatStepTime, timeOfDay } from "../../core/time.js";
 import { EntryTree } from "../../core/tree.js";
 import { readHash, writeHash } from "../../core/url.js";
 import { event, state } from "./support.mjs";
 
-const FIRST = { filter: "-hb", view: "overview", mode: "nodes", at: "", near: -1, look: [0],
+const FIRST = { filter: "-hb", view: "overview", mode: "nodes", at: "", ordinal: -1, viewState: [0],
   key: "" };
 
 test("a link carries moment, view and filter, and the view alone when all is as at first", () => {
   const link = { filter: 'node:"a b" term>=3 & ü #', view: "events", mode: "flat",
-    at: "a/b ü#&/1/163", near: 77, look: [1, 0, -66, 700000, 1795750104905874, 0, 12], key: "a&b" };
+    at: "a/b ü#&/1/163", ordinal: 77, viewState: [1, 0, -66, 700000, 1795750104905874, 0, 12], key: "a&b" };
   assert.deepEqual(readHash(writeHash(link)), link);
   assert.deepEqual(readHash(writeHash({ ...FIRST, view: "time" })), { ...FIRST, view: "time" });
-  assert.match(writeHash({ ...FIRST, at: "n4/1/163", near: 9 }), /^#at=n4\/1\/163&n=9&z=0$/);
-  assert.deepEqual(readHash("#z=1_x_NaN_1e999").look, [1, 0, 0, Infinity]);
+  assert.match(writeHash({ ...FIRST, at: "n4/1/163", ordinal: 9 }), /^#at=n4\/1\/163&n=9&z=0$/);
+  assert.deepEqual(readHash("#z=1_x_NaN_1e999").viewState, [1, 0, 0, Infinity]);
   assert.equal(writeHash(FIRST), "#view=overview");
   assert.deepEqual(readHash(""), FIRST);
   assert.deepEqual(readHash("#f="), { ...FIRST, filter: "" });
@@ -48,16 +48,16 @@ test("nodes are in the order of their numbers", () => {
   const nodes = { n10: node, n2: node, n1: node };
   assert.deepEqual(nodeNames(state({ nodes })), ["n1", "n2", "n10"]);
   assert.deepEqual(nodeNames(null), []);
-  assert.equal(roleWord({ role: "leader", alive: "stopped" }), "stopped");
-  assert.deepEqual([0, 1, 7, 8].map(termColour), ["none", 0, 6, 0]);
+  assert.equal(roleLabel({ role: "leader", alive: "stopped" }), "stopped");
+  assert.deepEqual([0, 1, 7, 8].map(termColor), ["none", 0, 6, 0]);
 });
 
 test("an unknown type is an event like any other; a log line has its module's word", () => {
-  assert.equal(kindOf("future.thing", "raft").word, "event");
-  const http = { word: "graftd-http", icon: "person", family: "client" };
+  assert.equal(kindOf("future.thing", "raft").label, "event");
+  const http = { label: "graftd-http", icon: "person", family: "client" };
   assert.deepEqual(kindOf("log", "graftd-http"), http);
-  assert.equal(kindOf("constructor", "").word, "event");
-  assert.equal(kindOf("log", "constructor").word, "constructor");
+  assert.equal(kindOf("constructor", "").label, "event");
+  assert.equal(kindOf("log", "constructor").label, "constructor");
 });
 
 test("WriteInProgress is drawn as a reply", () => {
@@ -75,9 +75,9 @@ test("details on one line leave out what is empty, and name what is long", () =>
 });
 
 test("numbers, ages and times read as people write them", () => {
-  assert.equal(grouped(1234567), "1,234,567");
-  assert.equal(grouped(999), "999");
-  assert.deepEqual([100, 3210, 45_000, 240_000, 9_000_000].map(age),
+  assert.equal(formatCount(1234567), "1,234,567");
+  assert.equal(formatCount(999), "999");
+  assert.deepEqual([100, 3210, 45_000, 240_000, 9_000_000].map(formatAge),
     ["now", "3.2 s", "45 s", "4 min", "3 h"]);
   assert.equal(timeOfDay(1_565_800), "1.5658");
   assert.match(timeOfDay(1_763_880_001_234_567), /^\d\d:\d\d:01\.2345$/);
@@ -103,8 +103,8 @@ test("the server's clock is learnt from nodes that are up, and from no other", (
 
 test("vizor, which tells what it found, is no node of the cluster", () => {
   const model = new ClusterModel(new EntryTree());
-  model.take(event(1));
-  model.take(event(2, { node: "vizor", type: "check.unknown", mod: "vizor" }));
+  model.apply(event(1));
+  model.apply(event(2, { node: "vizor", type: "check.unknown", mod: "vizor" }));
   assert.deepEqual([...model.nodes.keys()], ["n1"]);
 });
 
@@ -112,7 +112,7 @@ const DENSITY = { begin_us: 1000, width_us: 100, bins: [{ vote: 2, commit: 8 }, 
   starts: [20, 30, 30] };
 
 test("bars are in the middle of their bins and count all types", () => {
-  assert.deepEqual(barsOf(DENSITY), [[1050, 10], [1150, 0], [1250, 4]]);
+  assert.deepEqual(histogramBars(DENSITY), [[1050, 10], [1150, 0], [1250, 4]]);
 });
 
 test("a time has an ordinal, also where nothing happened and beyond the ends", () => {
@@ -127,6 +127,6 @@ test("a time has an ordinal, also where nothing happened and beyond the ends", (
 test("a row's time is told as well as the clocks know it", () => {
   const first = { at: 1_000_000, to: 1_000_000 };
   const row = (at, to) => ({ at, to });
-  assert.match(timeOf(row(6_100_000, 6_100_000), first), /^\+5\.1\ss$/);
-  assert.match(timeOf(row(6_100_000, 6_800_000), first), /^\d\d:\d\d:\d\d$/);
+  assert.match(formatStepTime(row(6_100_000, 6_100_000), first), /^\+5\.1\ss$/);
+  assert.match(formatStepTime(row(6_100_000, 6_800_000), first), /^\d\d:\d\d:\d\d$/);
 });

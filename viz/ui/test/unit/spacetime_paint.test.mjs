@@ -21,7 +21,7 @@ const { paintArrows } = await import("../../views/spacetime_paint.js");
 
 function message(sent, more = {}) {
   return { sent, end: sent + 1, sentAt: sent * 10, endAt: sent * 10 + 10, from: 0, to: 1,
-    kind: "AppendEntries", lost: false, answer: false, routine: false, ...more };
+    kind: "AppendEntries", lost: false, reply: false, routine: false, ...more };
 }
 
 // Notes what is stroked and filled, in which style.
@@ -62,7 +62,7 @@ const styles = ({ strokes }) =>
 
 test("an answer is dashed, a vote has its colour, a heartbeat is thin, all have heads", () => {
   const painted = few([
-    message(1), message(5, { answer: true }), message(7, { kind: "RequestVote" }),
+    message(1), message(5, { reply: true }), message(7, { kind: "RequestVote" }),
     message(9, { routine: true }),
   ]);
   assert.deepEqual(styles(painted), [
@@ -77,7 +77,7 @@ test("an answer is dashed, a vote has its colour, a heartbeat is thin, all have 
 
 test("many are one path of each colour, thin and plain; causes and lost ones are above", () => {
   const painted = many([
-    message(5, { lost: true }), message(7), message(1), message(3, { answer: true }),
+    message(5, { lost: true }), message(7), message(1), message(3, { reply: true }),
     message(9, { routine: true }),
   ], { chain: [7, 8] });
   assert.deepEqual(styles(painted), [

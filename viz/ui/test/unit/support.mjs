@@ -2,7 +2,7 @@
 
 import { Heartbeats } from "../../core/causes.js";
 import { Journal } from "../../core/journal.js";
-import { Payloads } from "../../core/payloads.js";
+import { PayloadCache } from "../../core/payloads.js";
 import { Replay } from "../../core/replay.js";
 
 export function event(n, more = {}) {
@@ -17,7 +17,7 @@ export function journalOf(...events) {
 }
 
 export function record() {
-  return { journal: new Journal(), payloads: new Payloads(), heartbeats: new Heartbeats(),
+  return { journal: new Journal(), payloads: new PayloadCache(), heartbeats: new Heartbeats(),
     replay: new Replay(),
     state: null, position: -1, serverFirst: 0, run: "", lag: -1 };
 }

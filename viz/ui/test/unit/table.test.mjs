@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CHUNK_ROWS } from "../../core/journal.js";
-import { Rows, Scroll } from "../../core/table.js";
+import { Rows, VirtualScroll } from "../../core/table.js";
 import { event, journalOf } from "./support.mjs";
 
 const ALL = () => true;
@@ -9,10 +9,10 @@ const ALL = () => true;
 test("rows are found by ordinal", () => {
   const journal = journalOf(event(2), event(5), event(9));
   const rows = new Rows();
-  rows.renew(journal, ALL);
-  assert.deepEqual([0, 2, 3, 9, 10].map((n) => rows.below(n)), [0, 0, 1, 2, 3]);
+  rows.refilter(journal, ALL);
+  assert.deepEqual([0, 2, 3, 9, 10].map((n) => rows.countBelow(n)), [0, 0, 1, 2, 3]);
   journal.put(event(10), false);
-  rows.renew(journal, ALL, rows.seen);
+  rows.refilter(journal, ALL, rows.scannedEnd);
   assert.equal(rows.at(3), 10);
   assert.equal(rows.at(4), -1);
   assert.equal(rows.at(-1), -1);
@@ -23,19 +23,19 @@ test("what comes into the middle of the rows leaves the others as they are", () 
   const journal = journalOf(event(3), event(CHUNK_ROWS + 5));
   journal.putFold({ from: 4, to: CHUNK_ROWS + 5, counts: {} });
   const rows = new Rows();
-  rows.renew(journal, ALL);
+  rows.refilter(journal, ALL);
   assert.deepEqual(ordinals(rows), [3, 4, CHUNK_ROWS + 5]);
 
   journal.removeFold(4);
   for (let n = 4; n < 9000; n += 1) if (n < 7 || n > CHUNK_ROWS + 5) journal.put(event(n), false);
   const looked = [];
   const even = (n) => looked.push(n) && n % 2 === 0;
-  rows.renew(journal, even, 4, CHUNK_ROWS);
+  rows.refilter(journal, even, 4, CHUNK_ROWS);
   assert.deepEqual(looked, [4, 5, 6]);
   assert.deepEqual(ordinals(rows), [3, 4, 6, CHUNK_ROWS + 5]);
-  assert.equal(rows.seen, 9000);
+  assert.equal(rows.scannedEnd, 9000);
 
-  rows.renew(journal, ALL, CHUNK_ROWS + 6);
+  rows.refilter(journal, ALL, CHUNK_ROWS + 6);
   assert.equal(rows.length, 4 + 9000 - CHUNK_ROWS - 6);
   assert.equal(rows.at(rows.length - 1), 8999);
 });
@@ -43,17 +43,17 @@ test("what comes into the middle of the rows leaves the others as they are", () 
 test("a record that began anew leaves no rows of the one before", () => {
   const journal = journalOf(event(3), event(50));
   const rows = new Rows();
-  rows.renew(journal, ALL);
+  rows.refilter(journal, ALL);
   journal.clear();
   journal.put(event(7), false);
-  rows.renew(journal, ALL);
+  rows.refilter(journal, ALL);
   assert.deepEqual([...rows.list.slice(0, rows.length)], [7]);
 });
 
 function scroll(rows, viewport = 440) {
-  const it = new Scroll();
+  const it = new VirtualScroll();
   it.rows = rows;
-  it.shownPx = viewport;
+  it.heightPx = viewport;
   return it;
 }
 
@@ -68,7 +68,7 @@ test("a short table scrolls pixel by pixel", () => {
 test("a million rows fit into a scroller that browsers can make", () => {
   const it = scroll(1_000_000);
   assert.ok(it.scrollerHeight <= 8_000_000);
-  it.scrolledTo(it.scrollerHeight - it.shownPx);
+  it.scrolledTo(it.scrollerHeight - it.heightPx);
   assert.equal(it.y, it.yMax);
   assert.equal(it.firstRow, 999_980);
   it.scrolledTo(0);
@@ -89,7 +89,7 @@ test("every row of a million can be reached", () => {
   for (const row of [0, 1, 499_999, 999_998, 999_999]) {
     it.reveal(row);
     const visible = it.yOf(row) - it.y;
-    assert.ok(visible >= 0 && visible <= it.shownPx - 22, `row ${row} at ${visible}`);
+    assert.ok(visible >= 0 && visible <= it.heightPx - 22, `row ${row} at ${visible}`);
   }
 });
 
@@ -104,7 +104,7 @@ test("open details push later rows down and count as their row", () => {
   it.moveTo(288);
   assert.equal(it.firstRow, 4);
   it.moveTo(0);
-  it.shownPx = 100;
+  it.heightPx = 100;
   it.reveal(3);
   assert.equal(it.y, 66);
 });

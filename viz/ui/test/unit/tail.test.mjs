@@ -2,30 +2,30 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { COLUMNS, Tail } from "../../core/tail.js";
+import { COLUMNS, LogTail } from "../../core/tail.js";
 
 const commit = (to, t) => ({ type: "commit", d: { from: to - 1, to, t, by: "quorum" } });
 const state = (...lasts) => ({ nodes: Object.fromEntries(lasts.map((last, at) =>
   [`n${at}`, { commit: Math.max(...lasts), last }])) });
 
 test("each node's last entries have the terms that were confirmed", () => {
-  const tail = new Tail();
-  tail.take([commit(1, 1), commit(3, 1), { type: "apply", d: { last: 3 } }, commit(4, 2)]);
+  const tail = new LogTail();
+  tail.addEvents([commit(1, 1), commit(3, 1), { type: "apply", d: { last: 3 } }, commit(4, 2)]);
   assert.deepEqual(tail.rows(state(4, 4, 2)), [[1, 1, 1, 2], [1, 1, 1, 2], [1, 1, 0, 0]]);
 });
 
 test("where a term is not known there is no picture", () => {
-  const tail = new Tail();
+  const tail = new LogTail();
   assert.deepEqual(tail.rows(null), []);
   assert.deepEqual(tail.rows(state(5)), []);
-  tail.take([commit(2, 1), commit(5, 2)]);
+  tail.addEvents([commit(2, 1), commit(5, 2)]);
   assert.deepEqual(tail.rows(state(5)), []);
 });
 
 test("only the last entries are kept, however many there are", () => {
-  const tail = new Tail();
-  tail.take(Array.from({ length: 500 }, (_, at) => commit(at + 1, 3)));
-  assert.ok(tail.known.size < 100);
+  const tail = new LogTail();
+  tail.addEvents(Array.from({ length: 500 }, (_, at) => commit(at + 1, 3)));
+  assert.ok(tail.terms.size < 100);
   assert.deepEqual(tail.rows(state(500)), [Array(COLUMNS).fill(3)]);
 });
 
@@ -40,12 +40,12 @@ test("of a quiet cluster vizor is asked, once", async () => {
     if (path.includes("before=5000")) return { numbers: [], next: 100, first: 0 };
     return { numbers: path.includes("put") ? [7] : [9, 5], next: 5, first: 0 };
   };
-  const tail = new Tail();
+  const tail = new LogTail();
   tail.before = 5000;
-  await tail.lookBack(ask);
+  await tail.backfill(ask);
   assert.deepEqual(tail.rows(state(2)), [[1, 1]]);
-  assert.deepEqual([tail.at, tail.write], [950, { key: "city", at: 900 }]);
+  assert.deepEqual([tail.at, tail.lastWrite], [950, { key: "city", at: 900 }]);
   const { length } = asked;
-  await tail.lookBack(ask);
+  await tail.backfill(ask);
   assert.equal(asked.length, length);
 });

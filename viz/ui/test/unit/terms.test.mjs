@@ -11,8 +11,8 @@ const commit = (n, node, to, t, term = t) => event(n, { node, term, type: "commi
 
 function modelOf(...events) {
   const model = new ClusterModel(new EntryTree());
-  events.forEach((one) => model.take(one));
-  const termsOf = (name, last = 8) => model.tree.terms.of(model.nodes.get(name), 1, last);
+  events.forEach((one) => model.apply(one));
+  const termsOf = (name, last = 8) => model.tree.terms.forNode(model.nodes.get(name), 1, last);
   return { model, termsOf };
 }
 
@@ -41,16 +41,16 @@ test("a node that has just started has the terms of the log that its last entry 
 test("earlier events teach, and a cluster that was founded anew has a log of its own", () => {
   const { model, termsOf } = modelOf(commit(10, "n1", 7, 4));
   assert.deepEqual(termsOf("n1"), [0, 0, 0, 0, 0, 0, 4, 0]);
-  model.tree.terms.take(won(3, 4, 4, 1));
+  model.tree.terms.apply(won(3, 4, 4, 1));
   assert.deepEqual(termsOf("n1"), [0, 0, 0, 1, 4, 4, 4, 0]);
-  model.take({ ...event(11, { type: "node.start" }), run: "anew" });
-  model.take({ ...commit(12, "n1", 1, 1), run: "anew" });
+  model.apply({ ...event(11, { type: "node.start" }), run: "anew" });
+  model.apply({ ...commit(12, "n1", 1, 1), run: "anew" });
   assert.deepEqual(termsOf("n1"), [1, 0, 0, 0, 0, 0, 0, 0]);
 });
 
 test("hostile terms end, and take no more room than there is", () => {
   const { model } = modelOf(won(0, 3, 9, 7), won(1, 7, 9, 3), commit(2, "n1", 5, 3));
-  for (let term = 1; term < 3000; term += 1) model.take(commit(term + 3, "n1", term, term));
+  for (let term = 1; term < 3000; term += 1) model.apply(commit(term + 3, "n1", term, term));
   const [run] = model.tree.terms.runs.values();
-  assert.ok(run.spans.size <= 1024 && run.wins.size <= 1024);
+  assert.ok(run.spans.size <= 1024 && run.elections.size <= 1024);
 });

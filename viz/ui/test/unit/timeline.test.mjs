@@ -2,18 +2,18 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { INCIDENTS_MAX, Story } from "../../core/timeline.js";
-import { dayTime, lasting } from "../../core/time.js";
+import { INCIDENTS_MAX, Timeline } from "../../core/timeline.js";
+import { dayTime, formatDuration } from "../../core/time.js";
 import { STORIES, withMembers } from "../stories.mjs";
 
 const { idle, killed } = STORIES;
 const storyOf = (told) => {
-  const story = new Story();
+  const story = new Timeline();
   story.receive({ type: "welcome", run: "a" });
   story.receive({ type: "story", ...told });
   return story;
 };
-const headOf = (story) => story.moment?.title.flat()
+const headOf = (story) => story.summary?.title.flat()
   .map((part) => (typeof part === "string" ? part : part.t)).join("");
 
 test("news replace what they name, and merge incidents", () => {
@@ -34,15 +34,15 @@ test("what is empty may be left out", () => {
     incidents: [{ id: "1", from: 1, steps: [{ at: 1, icon: "note" }] }], healthy_periods: [] });
   assert.equal(story.leaders[0].leader, null);
   assert.equal(story.open.to, null);
-  assert.deepEqual(story.moment.states, []);
-  story.step(1);
-  assert.deepEqual([story.moment.title, story.moment.states, story.moment.level], [[[]], [], "ok"]);
+  assert.deepEqual(story.summary.states, []);
+  story.moveStep(1);
+  assert.deepEqual([story.summary.title, story.summary.states, story.summary.level], [[[]], [], "ok"]);
 });
 
 test("the story of another record replaces the one before, the same one goes on", () => {
   const story = storyOf(idle);
   let asked = 0;
-  story.onAnew = () => (asked += 1);
+  story.onLogChange = () => (asked += 1);
   const [one] = killed.incidents;
   story.receive({ type: "welcome", run: "a" });
   story.receive({ type: "story", incidents: [{ ...one, id: "new" }] });
@@ -54,7 +54,7 @@ test("the story of another record replaces the one before, the same one goes on"
 });
 
 test("a recorded run is over: its clock stands still", () => {
-  const story = new Story();
+  const story = new Timeline();
   story.receive({ type: "welcome", run: "a", recorded: true });
   story.receive({ type: "story", ...idle });
   assert.deepEqual([story.live, story.clock], [false, idle.now.at]);
@@ -64,10 +64,10 @@ test("a recorded run is over: its clock stands still", () => {
 
 test("an answer that is older than the news only adds what is missing", () => {
   const story = storyOf({ ...idle, incidents: idle.incidents.slice(0, 1) });
-  story.hear({ ...idle, now: killed.now });
+  story.mergeFetched({ ...idle, now: killed.now });
   assert.equal(headOf(story), "All is well.node1 leads.");
   assert.equal(story.incidents.length, idle.incidents.length);
-  story.hear({ ...killed, now: { ...killed.now, at: idle.now.at + 1 } });
+  story.mergeFetched({ ...killed, now: { ...killed.now, at: idle.now.at + 1 } });
   assert.equal(headOf(story), "node0 is down.node2 leads.");
 });
 
@@ -83,16 +83,16 @@ test("only so many incidents are kept, and the oldest go", () => {
 test("the cursor goes from row to row, and to the row that was in force at a time", () => {
   const story = storyOf(idle);
   const [newest, older] = idle.incidents;
-  assert.equal(story.step(-1), false);
-  assert.equal(story.step(1), true);
+  assert.equal(story.moveStep(-1), false);
+  assert.equal(story.moveStep(1), true);
   assert.equal(headOf(story), "node2, the leader, was cut off from both others.");
-  assert.equal(story.moment.at, newest.steps[0].at);
-  story.turn(1);
-  assert.deepEqual([story.open.id, story.row], [older.id, -1]);
-  story.go(older.steps[1].at + 500);
-  assert.equal(story.row, 1);
+  assert.equal(story.summary.at, newest.steps[0].at);
+  story.moveIncident(1);
+  assert.deepEqual([story.open.id, story.stepIndex], [older.id, -1]);
+  story.seek(older.steps[1].at + 500);
+  assert.equal(story.stepIndex, 1);
   story.follow();
-  assert.deepEqual([story.open.id, story.moment.at], [older.id, 0]);
+  assert.deepEqual([story.open.id, story.summary.at], [older.id, 0]);
 });
 
 test("an expert's cursor has the story's words where something happened, else its own", () => {
@@ -101,24 +101,24 @@ test("an expert's cursor has the story's words where something happened, else it
   const seen = { at: newest.steps[2].at + 10, title: [["node1 leads term 4."]], level: "ok",
     facts: [],
     likely: false, members: [], states: [], votes: [], member: "" };
-  story.look(seen);
+  story.setCursorSummary(seen);
   assert.match(headOf(story), /^node1 leads term 4, with the vote of node0/);
-  story.look({ ...seen, at: idle.now.at - 1e6 });
+  story.setCursorSummary({ ...seen, at: idle.now.at - 1e6 });
   assert.equal(headOf(story), "node1 leads term 4.");
-  story.look(seen);
-  story.settle();
-  assert.deepEqual([story.open.id, story.row], [newest.id, 2]);
-  story.look({ ...seen, at: 0 });
+  story.setCursorSummary(seen);
+  story.adoptCursor();
+  assert.deepEqual([story.open.id, story.stepIndex], [newest.id, 2]);
+  story.setCursorSummary({ ...seen, at: 0 });
   assert.equal(headOf(story), "All is well.node1 leads.");
 });
 
 test("a link may name an incident before it is told, and one that never comes does no harm", () => {
-  const story = new Story();
-  story.choose(idle.incidents[1].id, 2);
+  const story = new Timeline();
+  story.select(idle.incidents[1].id, 2);
   story.update(idle);
-  assert.equal(story.row, 2);
-  story.choose("gone", 2);
-  assert.deepEqual([story.open.id, story.row], [idle.incidents[0].id, -1]);
+  assert.equal(story.stepIndex, 2);
+  story.select("gone", 2);
+  assert.deepEqual([story.open.id, story.stepIndex], [idle.incidents[0].id, -1]);
 });
 
 test("a broken rule stays open until it is over", () => {
@@ -129,7 +129,7 @@ test("a broken rule stays open until it is over", () => {
 
 test("durations are told as the story tells them", () => {
   const told = [36_000, 99_600, 680_000, 9_100_000, 75e6, 600e6, 7200e6, 3 * 86400e6];
-  assert.deepEqual(told.map((us) => lasting(us).replace("\u00a0", " ")),
+  assert.deepEqual(told.map((us) => formatDuration(us).replace("\u00a0", " ")),
     ["36 ms", "0.10 s", "0.68 s", "9.1 s", "75 s", "10 minutes", "2 hours", "3 days"]);
 });
 
@@ -140,8 +140,8 @@ test("a time has its day when that is another one", () => {
 });
 
 test("names are told apart by what differs in them, in whole words", async () => {
-  const { shortened } = await import("../../views/incident_diagram.js");
-  const short = (...names) => shortened(names).join(" ");
+  const { shortenNames } = await import("../../views/incident_diagram.js");
+  const short = (...names) => shortenNames(names).join(" ");
   assert.equal(short("node0", "node1", "node2"), "0 1 2");
   assert.equal(short("node1", "node10"), "1 10");
   assert.equal(short("etcd-a.eu-1.example", "etcd-b.eu-1.example"), "a b");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterModel } from "../../core/model.js";
-import { branchesOf, historyOf, holdersOf, leasesOf, lockOf, valuesOf, valueText }
+import { keyTree, historyOf, lockHolders, leasesOf, lockName, valuesOf, valueText }
   from "../../core/values.js";
 import { EntryTree } from "../../core/tree.js";
 import { event } from "./support.mjs";
@@ -20,7 +20,7 @@ function entry(i, fields, decided) {
 function storeOf(...entries) {
   const model = new ClusterModel(new EntryTree());
   const events = [entry(1, { op: "noop" }), ...entries].flat();
-  events.forEach((one, n) => model.take(event(n, one)));
+  events.forEach((one, n) => model.apply(event(n, one)));
   return model;
 }
 
@@ -50,32 +50,32 @@ test("the first of those who want a name holds it, and the next one when its lea
     { revoked_leases: [7], keys: [{ key: "backup/7234567890", deleted: true }] });
   const holder = (model) => {
     const leases = leasesOf(model, valuesOf(model));
-    return [leases.map(({ id }) => id), [...holdersOf(leases)].map((write) => write.val)];
+    return [leases.map(({ id }) => id), [...lockHolders(leases)].map((write) => write.val)];
   };
   assert.deepEqual(holder(storeOf(one, other)), [[7, 8], ["host:7"]]);
   assert.deepEqual(holder(storeOf(one, other, end)), [[8], ["host:8"]]);
-  assert.deepEqual([LOCK, "app/7", "123456789"].map(lockOf), ["backup", "", ""]);
+  assert.deepEqual([LOCK, "app/7", "123456789"].map(lockName), ["backup", "", ""]);
 });
 
 test("signs of life and what watchers were told are as of the cursor, and count once", () => {
   const { tree } = storeOf();
   for (let again = 0; again < 2; again += 1) {
     for (const n of [50, 60]) {
-      tree.take(event(n, { type: "client.req", d: { kind: "keepalive", lease: 7 } }));
-      tree.take(event(n + 1, { type: "client.resp", d: { watch_events: [{ key: "a", rev: 9 }] } }));
+      tree.apply(event(n, { type: "client.req", d: { kind: "keepalive", lease: 7 } }));
+      tree.apply(event(n + 1, { type: "client.resp", d: { watch_events: [{ key: "a", rev: 9 }] } }));
     }
   }
-  assert.equal(tree.notes.lastSign(7, 60), event(50).at);
-  assert.equal(tree.notes.lastSign(7, 100), event(60).at);
-  assert.equal(tree.notes.lastSign(8, 100), 0);
-  assert.deepEqual(tree.notes.toldOf("a", 9, 60), ["n1"]);
-  assert.deepEqual(tree.notes.toldOf("a", 9, 100), ["n1", "n1"]);
-  assert.deepEqual(tree.notes.toldOf("a", 8, 100), []);
+  assert.equal(tree.leaseWatch.lastKeepAlive(7, 60), event(50).at);
+  assert.equal(tree.leaseWatch.lastKeepAlive(7, 100), event(60).at);
+  assert.equal(tree.leaseWatch.lastKeepAlive(8, 100), 0);
+  assert.deepEqual(tree.leaseWatch.notifyingNodes("a", 9, 60), ["n1"]);
+  assert.deepEqual(tree.leaseWatch.notifyingNodes("a", 9, 100), ["n1", "n1"]);
+  assert.deepEqual(tree.leaseWatch.notifyingNodes("a", 8, 100), []);
 });
 
 test("keys are a tree of what they share up to a '/', and a closed branch hides its keys", () => {
   const keys = ["a/b/1", "a/b/2", "c/d", "e", "x/1", "x/y/2", "x/y/3"];
-  const lines = (closed = []) => branchesOf(keys, new Set(closed))
+  const lines = (closed = []) => keyTree(keys, new Set(closed))
     .map(({ depth, name, keys: count }) => `${depth} ${name}${count ? ` ${count}` : ""}`);
   assert.deepEqual(lines(), ["0 a/b/ 2", "1 1", "1 2", "0 c/d", "0 e", "0 x/ 3", "1 1", "1 y/ 2",
     "2 2", "2 3"]);
