@@ -2,7 +2,7 @@
 
 #include "cmd/sim/violation.hpp"
 #include "core/overloaded.hpp"
-#include "core/replica/pending.hpp"
+#include "core/replica/pending_requests.hpp"
 
 #include <string>
 #include <utility>

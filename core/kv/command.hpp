@@ -94,7 +94,7 @@ struct CompactHistory {
 };
 
 // Records how long leases have gone without a keep-alive, so that the next leader can continue the
-// countdown (core/replica/leases.hpp). Times are on the lease clock (core/kv/leases.hpp).
+// countdown (core/replica/lease_countdown.hpp). Times are on the lease clock (core/kv/leases.hpp).
 struct LeaseCheckpoint {
   Duration clock{};
   Index as_of{};  // the leader's applied index; leases that were granted after it are not changed

@@ -15,7 +15,7 @@
 namespace graftd {
 
 // A lease and its keys, which are deleted in one revision when the lease ends. Only the leader
-// knows exactly how much time is left (core/replica/leases.hpp).
+// knows exactly how much time is left (core/replica/lease_countdown.hpp).
 struct Lease {
   Duration time;    // the TTL
   Index granted{};  // the entry that granted it; 0 if it came from a backup

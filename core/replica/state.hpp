@@ -3,11 +3,11 @@
 #include "core/kv/sessions.hpp"
 #include "core/kv/state_machine.hpp"
 #include "core/raft/raft.hpp"
-#include "core/replica/leases.hpp"
+#include "core/replica/lease_countdown.hpp"
 #include "core/replica/payloads.hpp"
-#include "core/replica/pending.hpp"
+#include "core/replica/pending_requests.hpp"
 #include "core/replica/replica.hpp"
-#include "core/replica/watches.hpp"
+#include "core/replica/watch_hub.hpp"
 
 #include <map>
 #include <optional>

@@ -49,7 +49,7 @@ struct Changing {
 // For the successor to take over.
 struct HandingOver {};
 
-// For something to happen to keys (core/replica/watches.hpp).
+// For something to happen to keys (core/replica/watch_hub.hpp).
 struct Watching {};
 
 // The leader has answered. The outcome is held until this member has applied the entry `index`, so

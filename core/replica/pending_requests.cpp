@@ -1,4 +1,4 @@
-#include "core/replica/pending.hpp"
+#include "core/replica/pending_requests.hpp"
 
 #include "core/ensure.hpp"
 #include "core/overloaded.hpp"

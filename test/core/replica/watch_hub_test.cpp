@@ -1,4 +1,4 @@
-#include "core/replica/watches.hpp"
+#include "core/replica/watch_hub.hpp"
 
 #include "core/kv/transaction.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/replica/leases.hpp"
+#include "core/replica/lease_countdown.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/transaction.hpp"
-#include "core/replica/pending.hpp"
+#include "core/replica/pending_requests.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "core/replica/watches.hpp"
+#include "core/replica/watch_hub.hpp"
 
 #include "core/ensure.hpp"
 #include "core/kv/command.hpp"

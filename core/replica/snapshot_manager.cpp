@@ -1,6 +1,5 @@
-#include "core/kv/snapshot.hpp"
-
 #include "core/ensure.hpp"
+#include "core/kv/snapshot.hpp"
 #include "core/replica/state.hpp"
 
 #include <algorithm>
