@@ -6,7 +6,7 @@
 #include "cmd/node/open_store.hpp"
 #include "cmd/node/process_state.hpp"
 #include "core/kv/command.hpp"
-#include "core/replica/pending_requests.hpp"
+#include "core/replica/request_traits.hpp"
 #include "store/state/wipe.hpp"
 
 #include <boost/asio/post.hpp>

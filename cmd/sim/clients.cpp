@@ -2,7 +2,7 @@
 
 #include "cmd/sim/violation.hpp"
 #include "core/overloaded.hpp"
-#include "core/replica/pending_requests.hpp"
+#include "core/replica/request_traits.hpp"
 
 #include <string>
 #include <utility>

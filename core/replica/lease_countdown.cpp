@@ -1,12 +1,10 @@
 #include "core/replica/lease_countdown.hpp"
 
-#include "core/replica/state.hpp"
-
 #include <algorithm>
 
 namespace graftd {
 
-void Lessor::start(const Leases& leases, Instant now) {
+void LeaseCountdown::start(const Leases& leases, Instant now) {
   stop();
   is_started_ = true;
   advanced_at_ = now;
@@ -24,7 +22,7 @@ void Lessor::start(const Leases& leases, Instant now) {
   }
 }
 
-void Lessor::stop() {
+void LeaseCountdown::stop() {
   is_started_ = is_running_ = false;
   timers_.clear();
   by_expiry_.clear();
@@ -33,7 +31,7 @@ void Lessor::stop() {
 }
 
 // A leader takes a step at least once per heartbeat, so a longer gap means that it was paused.
-void Lessor::advance(Instant now, bool has_quorum) {
+void LeaseCountdown::advance(Instant now, bool has_quorum) {
   const Duration elapsed = now - std::exchange(advanced_at_, now);
   is_running_ = has_quorum;
   if (is_running_) {
@@ -41,7 +39,7 @@ void Lessor::advance(Instant now, bool has_quorum) {
   }
 }
 
-std::optional<Instant> Lessor::next_deadline() const {
+std::optional<Instant> LeaseCountdown::next_deadline() const {
   if (!is_running_ || by_expiry_.empty()) {
     return std::nullopt;
   }
@@ -55,14 +53,14 @@ std::optional<Instant> Lessor::next_deadline() const {
 // The time since the last checkpoint is lost when the leader changes. The interval therefore starts
 // far below a heartbeat, so that even very short terms make progress, and grows with the term's
 // age.
-Duration Lessor::check_interval() const {
+Duration LeaseCountdown::check_interval() const {
   const Duration age = clock_ - started_at_;
   return std::max(std::clamp(age, options_.heartbeat_interval / 8, 2 * options_.heartbeat_interval),
                   std::min(age / 8, 2 * options_.election_timeout));
 }
 
-void Lessor::set_timer(LeaseId id, const Timer& timer) {
-  forget(id);
+void LeaseCountdown::set_timer(LeaseId id, const Timer& timer) {
+  remove(id);
   timers_.emplace(id, timer);
   by_expiry_.emplace(timer.expiry, id);
   if (timer.checkpoint_due) {
@@ -70,11 +68,11 @@ void Lessor::set_timer(LeaseId id, const Timer& timer) {
   }
 }
 
-void Lessor::grant(LeaseId id, Duration ttl) {
+void LeaseCountdown::grant(LeaseId id, Duration ttl) {
   set_timer(id, {.expiry = clock_ + ttl, .checkpoint_due = clock_ + ttl / 2});
 }
 
-void Lessor::forget(LeaseId id) {
+void LeaseCountdown::remove(LeaseId id) {
   const auto timer = timers_.extract(id);
   if (timer.empty()) {
     return;
@@ -85,20 +83,22 @@ void Lessor::forget(LeaseId id) {
   }
 }
 
-std::optional<Duration> Lessor::time_left(LeaseId id) const {
+std::optional<Duration> LeaseCountdown::time_left(LeaseId id) const {
   const auto found = timers_.find(id);
   return found == timers_.end()
              ? std::nullopt
              : std::optional(std::max(found->second.expiry - clock_, Duration{}));
 }
 
-void Lessor::restart(LeaseId id, Duration ttl) {
+void LeaseCountdown::restart(LeaseId id, Duration ttl) {
   const Index checkpoint_index = timers_.at(id).checkpoint_index;
   grant(id, ttl);
   timers_.at(id).checkpoint_index = checkpoint_index;
 }
 
-std::optional<LeaseCheckpoint> Lessor::renew(LeaseId id, const Lease& lease, Index applied) {
+std::optional<LeaseCheckpoint> LeaseCountdown::renew(LeaseId id,
+                                                     const Lease& lease,
+                                                     Index applied) {
   restart(id, lease.time);
   if (lease.deadline == Duration{} && timers_.at(id).checkpoint_index <= applied) {
     return std::nullopt;
@@ -106,16 +106,16 @@ std::optional<LeaseCheckpoint> Lessor::renew(LeaseId id, const Lease& lease, Ind
   return LeaseCheckpoint{.clock = clock_, .as_of = applied, .deadlines = {{id, Duration{}}}};
 }
 
-void Lessor::suspend(LeaseId id, Index renewal) {
+void LeaseCountdown::suspend(LeaseId id, Index renewal) {
   Timer timer = timers_.at(id);
-  forget(id);
+  remove(id);
   timer.checkpoint_due.reset();
   timer.renewal = renewal;
   timers_.emplace(id, timer);
   renewals_.emplace_back(renewal, id);
 }
 
-void Lessor::resume(const Leases& leases, Index applied) {
+void LeaseCountdown::resume(const Leases& leases, Index applied) {
   for (; !renewals_.empty() && renewals_.front().first <= applied; renewals_.pop_front()) {
     const auto [renewal, id] = renewals_.front();
     if (const auto timer = timers_.find(id);
@@ -125,17 +125,17 @@ void Lessor::resume(const Leases& leases, Index applied) {
   }
 }
 
-std::vector<LeaseId> Lessor::take_expired(std::size_t limit) {
+std::vector<LeaseId> LeaseCountdown::take_expired(std::size_t limit) {
   std::vector<LeaseId> expired;
   while (expired.size() < limit && !by_expiry_.empty() && by_expiry_.begin()->first <= clock_) {
     expired.push_back(by_expiry_.begin()->second);
-    forget(expired.back());
+    remove(expired.back());
   }
   return expired;
 }
 
 // Checkpoints are frequent early in a term and shortly before an expiry, and rare otherwise.
-std::optional<LeaseCheckpoint> Lessor::take_checkpoint(Index applied, Index index) {
+std::optional<LeaseCheckpoint> LeaseCountdown::take_checkpoint(Index applied, Index index) {
   constexpr std::size_t deadlines_max = 10'000;
   if (clock_ < next_check_ || by_expiry_.empty()) {
     return std::nullopt;
@@ -160,86 +160,6 @@ std::optional<LeaseCheckpoint> Lessor::take_checkpoint(Index applied, Index inde
   }
   logged_clock_ = clock_;
   return checkpoint;
-}
-
-// ---- how the replica uses the lessor ----
-
-void Replica::State::advance_lease_clock(Instant now) {
-  if (lessor.is_started() && raft.leads()) {
-    lessor.advance(now, lessor.empty() || raft.has_quorum_contact(now));
-  }
-}
-
-void Replica::State::pursue_leases(Turn& turn) {
-  constexpr std::size_t expired_at_once_max = 100;
-  if (!raft.leads_for_sure()) {
-    lessor.stop();
-    return;
-  }
-  if (!lessor.is_started()) {
-    lessor.start(values.leases(), turn.now.mono);
-  }
-  lessor.resume(values.leases(), applied);
-  if (lessor.empty() || raft.transferring() || raft.disk_space() != DiskSpace::enough) {
-    return;
-  }
-  for (const LeaseId id : lessor.take_expired(expired_at_once_max)) {
-    KeyTransaction end;
-    end.then.push_back(EndLease{.id = id, .as_of = applied});
-    raft.propose(turn, encode_command(end), "");
-  }
-  if (auto checkpoint = lessor.take_checkpoint(applied, raft.log().last_index().next())) {
-    raft.propose(turn, encode_command(*std::move(checkpoint)), "");
-  }
-}
-
-// Called once the leadership is confirmed, because a deposed leader must promise nothing.
-void Replica::State::renew_lease(Turn& turn, Ticket ticket, LeaseId id) {
-  const Lease* lease = values.leases().find(id);
-  if (lease == nullptr || !lessor.time_left(id)) {
-    return answer(turn, ticket, Missing{});
-  }
-  const std::optional<LeaseCheckpoint> clearing = lessor.renew(id, *lease, applied);
-  if (!clearing) {
-    return answer(turn, ticket, Renewed{id, lease->time});
-  }
-  if (raft.transferring()) {
-    return waiting.move_to(ticket, phase::Queued{});
-  }
-  propose(turn, ticket, *clearing);
-  lessor.suspend(id, raft.log().last_index());
-}
-
-// The outcome of a keep-alive whose entry has just been applied.
-Outcome Replica::State::outcome_of_renewal(LeaseId id) const {
-  const Lease* lease = values.leases().find(id);
-  return lease == nullptr || lease->deadline != Duration{} ? Outcome(Missing{})
-                                                           : Outcome(Renewed{id, lease->time});
-}
-
-Outcome Replica::State::report_leases(LeaseId id) const {
-  LeasesReport report;
-  report.revision = values.revisions().revision;
-  const auto add = [&](LeaseId one, const Lease& lease) {
-    report.leases.push_back({.id = one,
-                             .time = lease.time,
-                             .left = lessor.time_left(one).value_or(Duration{}),
-                             .keys_tied = lease.keys.size(),
-                             .keys = {}});
-  };
-  if (id == LeaseId{}) {
-    for (const auto& [one, lease] : values.leases().all()) {
-      add(one, lease);
-    }
-    return report;
-  }
-  const Lease* lease = values.leases().find(id);
-  if (lease == nullptr) {
-    return Missing{};
-  }
-  add(id, *lease);
-  report.leases.back().keys.assign(lease->keys.begin(), lease->keys.end());
-  return report;
 }
 
 }  // namespace graftd

@@ -26,12 +26,13 @@ namespace graftd {
 // leader continues from there. In return, the first keep-alive after a lease's checkpoint must
 // clear that checkpoint in the log before it is acknowledged. A holder that renews on time causes
 // no log writes, apart from one after each election.
-class Lessor {
+class LeaseCountdown {
  public:
-  explicit Lessor(const ReplicaOptions& options) : options_(options) {}
+  explicit LeaseCountdown(const ReplicaOptions& options) : options_(options) {}
 
   // Starts the countdown. The caller leads and has applied all entries of earlier terms.
   void start(const Leases& leases, Instant now);
+  // Drops all timers.
   void stop();
 
   bool is_started() const { return is_started_; }
@@ -45,8 +46,10 @@ class Lessor {
   // in the future.
   std::optional<Instant> next_deadline() const;
 
+  // Starts the timer of a lease with its full TTL.
   void grant(LeaseId id, Duration ttl);
-  void forget(LeaseId id);
+  // Drops the timer of a lease, if it has one.
+  void remove(LeaseId id);
   // Returns nullopt if the lease is unknown or has expired.
   std::optional<Duration> time_left(LeaseId id) const;
 
@@ -60,7 +63,7 @@ class Lessor {
   // Restarts the countdown of each suspended lease whose renewal is applied.
   void resume(const Leases& leases, Index applied);
 
-  // Returns and forgets up to `limit` expired leases. The caller must propose their end.
+  // Removes and returns up to `limit` expired leases. The caller must propose their end.
   std::vector<LeaseId> take_expired(std::size_t limit);
   // Returns a checkpoint if one is due. The caller must propose it as the entry `index`.
   std::optional<LeaseCheckpoint> take_checkpoint(Index applied, Index index);

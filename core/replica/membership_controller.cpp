@@ -1,6 +1,5 @@
-#include "core/replica/state.hpp"
+#include "core/replica/membership_controller.hpp"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -8,10 +7,10 @@ namespace graftd {
 
 namespace {
 
-// The server that already has this address under another name.
-const NodeId* holder_of(const Configuration& configuration,
-                        const std::string& raft_address,
-                        const NodeId& asking) {
+// Returns the member other than `asking` that has this Raft address, or null.
+const NodeId* owner_of(const Configuration& configuration,
+                       const std::string& raft_address,
+                       const NodeId& asking) {
   for (const auto& [id, member] : configuration.members) {
     if (id != asking && member.raft_address == raft_address) {
       return &id;
@@ -20,9 +19,9 @@ const NodeId* holder_of(const Configuration& configuration,
   return nullptr;
 }
 
-// What the configuration should say of a server that joins: the role it has, unless its directory
-// is another one; then it has forgotten its votes and has to begin as a learner (catalogue M16).
-// Who is new has promised nothing before its present start, as far as that is known.
+// Returns the configuration entry for a joining server. `known` is its current entry, or null. A
+// member keeps its role unless it returns with another data directory: then it has lost its votes
+// and restarts as a learner (catalogue M16). A new directory has made no promises before `start`.
 Member member_for(const JoinRequest& join, const Member* known, Incarnation start) {
   Member wanted = known != nullptr
                       ? *known
@@ -55,168 +54,193 @@ std::string_view kind_of_change(const Member* known, const Member& wanted) {
 
 }  // namespace
 
-bool Replica::State::is_this_server(const Member* member) const {
-  return member != nullptr &&
-         (member->directory.value == 0 || member->directory == identity.directory);
+void MembershipController::start_transfer(Turn& turn,
+                                          Ticket ticket,
+                                          const TransferRequest& transfer) {
+  if (transfer.to == identity_.node) {
+    responder_.respond(turn, ticket, Applied{raft_.commit()});
+  } else if (raft_.transfer_to(turn, transfer.to)) {
+    pending_.set_phase(ticket, phase::Transferring{});
+  } else {
+    responder_.respond(
+        turn,
+        ticket,
+        Refused{ErrorCode::conflict, "no other reachable voter can take over leadership"});
+  }
 }
 
-void Replica::State::pursue_changes(Turn& turn) {
-  for (const Ticket ticket : waiting.in_phase<phase::Changing>()) {
-    if (!raft.leads()) {
-      return;  // take_stand() has seen to them, or will
+void MembershipController::advance(Turn& turn) {
+  if (pending_.any_in_phase<phase::Reconfiguring>()) {
+    advance_changes(turn);
+  }
+  if (pending_.any_in_phase<phase::Transferring>()) {
+    advance_transfers(turn);
+  }
+}
+
+void MembershipController::advance_changes(Turn& turn) {
+  for (const Ticket ticket : pending_.in_phase<phase::Reconfiguring>()) {
+    if (!raft_.leads()) {
+      return;  // The replica queues these requests again when it sees the leader change.
     }
-    const Request request = waiting.at(ticket).request;
+    // A copy, because a response removes the pending request.
+    const Request request = pending_.at(ticket).request;
     if (const auto* join = std::get_if<JoinRequest>(&request)) {
-      pursue_join(turn, ticket, *join);
+      advance_join(turn, ticket, *join);
     } else if (const auto* remove = std::get_if<RemoveRequest>(&request)) {
-      pursue_remove(turn, ticket, *remove);
+      advance_removal(turn, ticket, *remove);
     } else if (const auto* promotion = std::get_if<PromoteRequest>(&request)) {
-      pursue_promotion(turn, ticket, *promotion);
+      advance_promotion(turn, ticket, *promotion);
     }
   }
 }
 
-// Answered when the server is a member that was heard, and a voter if it is to become one.
-// Until then nothing depends on it: it is a learner (§4.2.1, catalogue M7).
-void Replica::State::pursue_join(Turn& turn, Ticket ticket, const JoinRequest& join) {
-  const Member* known = raft.configuration().find(join.id);
+// A join succeeds once the server is a member, has responded, and is a voter if it is to become
+// one. Until then it is a learner, so the quorum does not depend on it (thesis §4.2.1, catalogue
+// M7).
+void MembershipController::advance_join(Turn& turn, Ticket ticket, const JoinRequest& join) {
+  const Member* known = raft_.configuration().find(join.id);
   const bool is_other = known != nullptr && known->directory.value != 0 &&
                         join.directory.value != 0 && known->directory != join.directory;
-  // Only a server itself, which knows its directory, says where it has gone.
+  // Only the member itself, which knows its directory ID, may change its address.
   const bool moves_another =
       known != nullptr && join.directory.value == 0 && known->raft_address != join.raft_address;
   if ((is_other || moves_another) &&
-      (join.id == identity.node || raft.answers(join.id, turn.now.mono))) {
-    refuse_second(turn, ticket, join);
+      (join.id == identity_.node || raft_.answers(join.id, turn.now.mono))) {
+    reject_duplicate(turn, ticket, join);
     return;
   }
-  // A member proves who it is; its address is where it was last seen, and two may have exchanged
-  // theirs.
+  // An existing member may take the address of another one, because two members may have swapped
+  // addresses. A new member may not.
   const bool is_new = known == nullptr || is_other;
-  if (const NodeId* holder = holder_of(raft.configuration(), join.raft_address, join.id);
-      is_new && holder != nullptr &&
-      (*holder == identity.node || raft.heard_lately(*holder, turn.now.mono))) {
-    answer(turn,
-           ticket,
-           Refused{ErrorCode::conflict,
-                   "address " + join.raft_address + " belongs to member " + holder->text +
-                       ", which is running there; use another address"});
+  if (const NodeId* owner = owner_of(raft_.configuration(), join.raft_address, join.id);
+      is_new && owner != nullptr &&
+      (*owner == identity_.node || raft_.heard_lately(*owner, turn.now.mono))) {
+    responder_.respond(turn,
+                       ticket,
+                       Refused{ErrorCode::conflict,
+                               "address " + join.raft_address + " belongs to member " +
+                                   owner->text + ", which is running there; use another address"});
     return;
   }
-  const Member wanted = member_for(join, known, raft.joins_since(join.id, join.directory));
+  const Member wanted = member_for(join, known, raft_.joins_since(join.id, join.directory));
   if (known != nullptr && *known == wanted) {
-    const bool settled = raft.configuration_index() <= raft.commit();
+    const bool committed = raft_.configuration_index() <= raft_.commit();
     const bool arrived = (known->role == MemberRole::voter || !known->promote) &&
-                         (join.id == identity.node || raft.heard_lately(join.id, turn.now.mono));
-    if (settled && (arrived || join.enlist_only)) {
-      answer(turn, ticket, Applied{raft.configuration_index()});
+                         (join.id == identity_.node || raft_.heard_lately(join.id, turn.now.mono));
+    if (committed && (arrived || join.enlist_only)) {
+      responder_.respond(turn, ticket, Applied{raft_.configuration_index()});
     }
     return;
   }
-  if (raft.change_refusal()) {
-    return;  // later
+  if (raft_.change_refusal()) {
+    return;  // Another change is in progress.
   }
-  Configuration next = raft.configuration();
+  Configuration next = raft_.configuration();
   next.members[join.id] = wanted;
   if (known != nullptr && known->role != wanted.role) {
-    // Not for good: on a busy machine a voter may only be late. The joiner asks again.
-    if (const auto reason = raft.quorum_refusal(next, turn.now.mono)) {
-      answer(turn,
-             ticket,
-             Refused{ErrorCode::unavailable,
-                     "server " + join.id.text + " is rejoining with a different data directory: " +
-                         *reason + "; try again when more voters are reachable"});
+    // The error is retryable, because a voter on a busy machine may only be late.
+    if (const auto reason = raft_.quorum_refusal(next, turn.now.mono)) {
+      responder_.respond(turn,
+                         ticket,
+                         Refused{ErrorCode::unavailable,
+                                 "server " + join.id.text +
+                                     " is rejoining with a different data directory: " + *reason +
+                                     "; try again when more voters are reachable"});
       return;
     }
   }
   const std::string_view kind = kind_of_change(known, wanted);
-  raft.propose_configuration(turn, std::move(next), kind);
+  raft_.propose_configuration(turn, std::move(next), kind);
 }
 
-// The member has died if it is not heard again.
-void Replica::State::refuse_second(Turn& turn, Ticket ticket, const JoinRequest& join) {
-  const Progress* member = raft.progress_of(join.id);
-  const Instant asked = waiting.at(ticket).asked;
-  if (member != nullptr && *member->heard <= asked + options.heartbeat_interval) {
+// Rejects a join under the name of a running member. The join keeps waiting until that member has
+// responded after the request arrived, because it may have just crashed.
+void MembershipController::reject_duplicate(Turn& turn, Ticket ticket, const JoinRequest& join) {
+  const Progress* member = raft_.progress_of(join.id);
+  const Instant received_at = pending_.at(ticket).received_at;
+  if (member != nullptr && *member->heard <= received_at + options_.heartbeat_interval) {
     return;
   }
-  answer(
+  responder_.respond(
       turn,
       ticket,
       Refused{
           ErrorCode::conflict,
-          "member " + join.id.text + " at " + raft.configuration().find(join.id)->raft_address +
+          "member " + join.id.text + " at " + raft_.configuration().find(join.id)->raft_address +
               " is already running; give the new server another -id, or stop that member first"});
 }
 
-// A server that hangs was heard a moment ago, and is counted all the same. So those on whom the
-// quorum will depend are asked first (catalogue M24).
-bool Replica::State::is_quorum_there(Turn& turn, Ticket ticket, const Configuration& next) {
-  std::uint64_t round = std::get<phase::Changing>(waiting.at(ticket).phase).round;
+// A server that has just hung still looks alive, so the leader probes the voters of the new
+// configuration before it depends on them (catalogue M24).
+bool MembershipController::probe_quorum(Turn& turn, Ticket ticket, const Configuration& next) {
+  std::uint64_t round = std::get<phase::Reconfiguring>(pending_.at(ticket).phase).round;
   if (round == 0) {
-    round = raft.ask_all(turn);
-    waiting.move_to(ticket, phase::Changing{round});
+    round = raft_.ask_all(turn);
+    pending_.set_phase(ticket, phase::Reconfiguring{round});
   }
-  return raft.has_majority_since(round, next);
+  return raft_.has_majority_since(round, next);
 }
 
-// `danger` is what a refusal says, before the reason.
-void Replica::State::propose_members(Turn& turn,
-                                     Ticket ticket,
-                                     Configuration next,
-                                     std::string_view kind,
-                                     const std::string& danger) {
-  if (const auto reason = raft.quorum_refusal(next, turn.now.mono)) {
-    answer(turn, ticket, Refused{ErrorCode::conflict, danger + ": " + *reason});
+void MembershipController::propose_if_safe(Turn& turn,
+                                           Ticket ticket,
+                                           Configuration next,
+                                           std::string_view kind,
+                                           const std::string& error_prefix) {
+  if (const auto reason = raft_.quorum_refusal(next, turn.now.mono)) {
+    responder_.respond(turn, ticket, Refused{ErrorCode::conflict, error_prefix + ": " + *reason});
     return;
   }
-  if (!is_quorum_there(turn, ticket, next)) {
-    return;  // yet; when they are silent for long enough, that is a reason
+  if (!probe_quorum(turn, ticket, next)) {
+    return;  // If the voters stay silent, quorum_refusal() eventually fails the request.
   }
-  const Position position = raft.propose_configuration(turn, std::move(next), kind);
-  waiting.move_to(ticket, phase::Proposed{position.index, position.term});
+  const Position position = raft_.propose_configuration(turn, std::move(next), kind);
+  pending_.set_phase(ticket, phase::Proposed{position.index, position.term});
 }
 
-void Replica::State::pursue_remove(Turn& turn, Ticket ticket, const RemoveRequest& remove) {
-  if (!raft.configuration().contains(remove.id)) {
-    if (raft.configuration_index() <= raft.commit()) {
-      answer(turn, ticket, Refused{ErrorCode::not_found, "there is no member " + remove.id.text});
+void MembershipController::advance_removal(Turn& turn, Ticket ticket, const RemoveRequest& remove) {
+  if (!raft_.configuration().contains(remove.id)) {
+    if (raft_.configuration_index() <= raft_.commit()) {
+      responder_.respond(
+          turn, ticket, Refused{ErrorCode::not_found, "there is no member " + remove.id.text});
     }
     return;
   }
-  if (raft.change_refusal()) {
+  if (raft_.change_refusal()) {
     return;
   }
-  Configuration next = raft.configuration();
+  Configuration next = raft_.configuration();
   next.members.erase(remove.id);
-  propose_members(turn,
+  propose_if_safe(turn,
                   ticket,
                   std::move(next),
                   "remove",
                   "removing " + remove.id.text + " would leave the cluster without a quorum");
 }
 
-// Waits until the learner is level: a voter that lags would hold up what is to be committed, and
-// one that is not there would weaken the quorum (catalogue M7). Nothing changes before that.
-void Replica::State::pursue_promotion(Turn& turn, Ticket ticket, const PromoteRequest& promotion) {
-  const Member* known = raft.configuration().find(promotion.id);
-  const bool settled = raft.configuration_index() <= raft.commit();
+// Waits until the learner has caught up. A lagging voter would delay commits, and an absent one
+// would weaken the quorum (catalogue M7).
+void MembershipController::advance_promotion(Turn& turn,
+                                             Ticket ticket,
+                                             const PromoteRequest& promotion) {
+  const Member* known = raft_.configuration().find(promotion.id);
+  const bool committed = raft_.configuration_index() <= raft_.commit();
   if (known == nullptr || known->role == MemberRole::voter) {
-    if (settled && known == nullptr) {
-      answer(
+    if (committed && known == nullptr) {
+      responder_.respond(
           turn, ticket, Refused{ErrorCode::not_found, "there is no member " + promotion.id.text});
-    } else if (settled) {
-      answer(turn, ticket, Applied{raft.configuration_index()});
+    } else if (committed) {
+      responder_.respond(turn, ticket, Applied{raft_.configuration_index()});
     }
     return;
   }
-  if (raft.change_refusal() || !raft.is_level(promotion.id, turn.now.mono)) {
+  if (raft_.change_refusal() || !raft_.is_level(promotion.id, turn.now.mono)) {
     return;
   }
-  Configuration next = raft.configuration();
+  Configuration next = raft_.configuration();
   next.members[promotion.id].role = MemberRole::voter;
   next.members[promotion.id].promote = false;
-  propose_members(
+  propose_if_safe(
       turn,
       ticket,
       std::move(next),
@@ -224,98 +248,46 @@ void Replica::State::pursue_promotion(Turn& turn, Ticket ticket, const PromoteRe
       "with " + promotion.id.text + " as a voter the cluster would be without a quorum");
 }
 
-// Done when somebody else leads; given up when we lead again without a transfer under way.
-void Replica::State::pursue_handover(Turn& turn) {
-  if (raft.transferring()) {
+// A transfer succeeds when another member leads, and fails if it ends with this member as leader.
+void MembershipController::advance_transfers(Turn& turn) {
+  if (raft_.transferring()) {
     return;
   }
-  for (const Ticket ticket : waiting.in_phase<phase::HandingOver>()) {
-    if (raft.leads()) {
-      answer(turn,
-             ticket,
-             Refused{ErrorCode::unavailable,
-                     "the leadership transfer timed out; this server is still the leader"});
-    } else if (raft.leader()) {
-      answer(turn, ticket, Applied{raft.commit()});
+  for (const Ticket ticket : pending_.in_phase<phase::Transferring>()) {
+    if (raft_.leads()) {
+      responder_.respond(
+          turn,
+          ticket,
+          Refused{ErrorCode::unavailable,
+                  "the leadership transfer timed out; this server is still the leader"});
+    } else if (raft_.leader()) {
+      responder_.respond(turn, ticket, Applied{raft_.commit()});
     }
   }
 }
 
-MembersReport Replica::State::members_report(Instant now) const {
-  MembersReport report;
-  const std::optional<NodeId> leader = raft.leader_in_sight(now);
-  for (const auto& [id, member] : raft.configuration().members) {
-    MemberReport one{.id = id, .member = member, .leader = leader == id};
-    if (id == identity.node) {
-      one.reachable = true;
-      if (!identity.raft_address.empty()) {
-        one.member.raft_address = identity.raft_address;
-        one.member.http_address = identity.http_address;
+MembersReport MembershipController::report(Instant now) const {
+  MembersReport result;
+  const std::optional<NodeId> leader = raft_.leader_in_sight(now);
+  for (const auto& [id, member] : raft_.configuration().members) {
+    MemberReport entry{.id = id, .member = member, .leader = leader == id};
+    if (id == identity_.node) {
+      entry.reachable = true;
+      if (!identity_.raft_address.empty()) {
+        entry.member.raft_address = identity_.raft_address;
+        entry.member.http_address = identity_.http_address;
       }
-      one.match = raft.log().last_index();
-      one.last_contact_us = 0;
-    } else if (const Progress* progress = raft.progress_of(id)) {
-      one.reachable = raft.heard_lately(id, now);
-      one.match = progress->match();
-      one.lag = raft.log().last_index().value - progress->match().value;
-      one.last_contact_us = progress->heard ? (now - *progress->heard).count() : -1;
+      entry.match = raft_.log().last_index();
+      entry.last_contact_us = 0;
+    } else if (const Progress* progress = raft_.progress_of(id)) {
+      entry.reachable = raft_.heard_lately(id, now);
+      entry.match = progress->match();
+      entry.lag = raft_.log().last_index().value - progress->match().value;
+      entry.last_contact_us = progress->heard ? (now - *progress->heard).count() : -1;
     }
-    report.members.push_back(std::move(one));
+    result.members.push_back(std::move(entry));
   }
-  return report;
-}
-
-StatusReport Replica::State::status_report(Instant now) const {
-  StatusReport report{.cluster = identity.cluster,
-                      .id = identity.node,
-                      .directory = identity.directory,
-                      .incarnation = identity.incarnation,
-                      .role = raft.role_name(),
-                      .member = is_this_server(raft.configuration().find(identity.node)),
-                      .voter = raft.configuration().is_voter(identity.node),
-                      .term = raft.term(),
-                      .leader = raft.leader_in_sight(now),
-                      .raft_address = identity.raft_address,
-                      .http_address = identity.http_address};
-  if (report.leader) {
-    if (const Member* leader = raft.configuration().find(*report.leader)) {
-      report.leader_http_address = leader->http_address;
-    }
-  }
-  const Position last = raft.log().last_position();
-  report.commit = raft.commit();
-  report.applied = applied;
-  report.last = last.index;
-  report.persisted = raft.persisted_index();
-  report.last_term = last.term;
-  report.chain = last.chain;
-  report.state = state_digest();
-  report.log_bytes = raft.log().bytes();
-  report.log_first = raft.log().base().index.next();
-  report.snapshot = raft.snapshot().index;
-  report.keys = values.size();
-  report.waiting = waiting.size() - watches.size();
-  report.watches = watches.size();
-  report.leases = values.leases().all().size();
-  report.revisions = values.revisions();
-  report.waiting_bytes = waiting.bytes();
-  report.uncommitted_bytes = raft.uncommitted_bytes();
-  report.leader_changes = leader_changes;
-  report.refused_messages = raft.refused_messages();
-  report.overruled = raft.is_overruled();
-  if (raft.leads()) {
-    report.leader_contact_ms = 0;
-  } else if (leader_contact) {
-    report.leader_contact_ms = (now - *leader_contact).count() / 1000;
-  }
-  report.history_percent = history_percent();
-  report.disk_space = raft.disk_space();
-  const std::optional<Index> lately = raft.leads() ? raft.commit() : raft.leader_committed_lately();
-  report.committed_lately = lately.value_or(Index{});
-  report.caught_up = applied == raft.commit() && applied.value > 0 && lately &&
-                     applied >= *lately &&
-                     (raft.leads() ? raft.leads_for_sure() : raft.leader_heard().has_value());
-  return report;
+  return result;
 }
 
 }  // namespace graftd

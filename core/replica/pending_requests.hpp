@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/request.hpp"
-#include "core/raft/message.hpp"
+#include "core/types.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,38 +18,38 @@
 
 namespace graftd {
 
-// Where a request is on its way to an answer.
+// What a pending request is waiting for.
 namespace phase {
 
-// For a leader to be known, or to be able to take it.
+// Waits until a leader is known and accepts requests.
 struct Queued {};
 
-// Handed to the leader; with this message.
+// Was sent to `leader` in `message`, and waits for the reply.
 struct Forwarded {
   NodeId leader;
   MessageId message;
 };
 
-// In the log; decided when an entry at this index is committed.
+// Was appended to the log, and waits until any entry at `index` is applied.
 struct Proposed {
   Index index;
   Term term;
 };
 
-// For the leader to be confirmed.
+// Waits until a quorum confirms the leader (ReadIndex, thesis §6.4).
 struct Reading {
-  std::uint64_t read = 0;
+  std::uint64_t read = 0;  // From Raft::request_read().
 };
 
-// A membership change waits for its turn, for the server to be reached, or to catch up.
-struct Changing {
-  std::uint64_t round = 0;  // with which all were asked whether they are there; 0: not yet
+// A membership change waits for earlier changes, or for a server to respond or catch up.
+struct Reconfiguring {
+  std::uint64_t round = 0;  // The heartbeat round that probes the new quorum; 0 before it starts.
 };
 
-// For the successor to take over.
-struct HandingOver {};
+// A leadership transfer waits for the successor to take over.
+struct Transferring {};
 
-// For something to happen to keys (core/replica/watch_hub.hpp).
+// A watch is parked in the WatchHub.
 struct Watching {};
 
 // The leader has answered. The outcome is held until this member has applied the entry `index`, so
@@ -65,65 +65,88 @@ using Phase = std::variant<phase::Queued,
                            phase::Forwarded,
                            phase::Proposed,
                            phase::Reading,
-                           phase::Changing,
-                           phase::HandingOver,
+                           phase::Reconfiguring,
+                           phase::Transferring,
                            phase::Watching,
                            phase::Applying>;
 
-// The follower that forwarded a request, and the message it came with.
+// The follower that forwarded a request, and the message that carried it.
 struct Origin {
   NodeId node;
   MessageId message;
 };
 
-struct WaitingRequest {
-  RequestId id;                  // of our own client
-  std::optional<Origin> origin;  // or: of another server's
+// A request that was admitted and has no response yet.
+struct PendingRequest {
+  RequestId id{};                  // Set for a request of a local client.
+  std::optional<Origin> origin{};  // Set for a request that a follower forwarded.
   Request request;
-  Instant asked;
-  Instant deadline;
-  std::string op;
-  Phase phase;
+  Instant received_at{};
+  Instant deadline{};
+  std::string trace_id{};  // Identifies the request in events; may be empty.
+  Phase phase{};
   std::optional<AuthGuard> guard{};
-  bool may_be_done = false;  // by an earlier attempt of ours
-  std::uint64_t weight = 0;  // of the request when it came; add() sets it
+  bool maybe_applied = false;  // An earlier attempt by this member may have taken effect.
+  std::uint64_t weight = 0;    // The approximate size in bytes; set by PendingRequests::add().
 };
 
+// Identifies a pending request. Tickets increase in order of arrival and are never reused.
 using Ticket = std::uint64_t;
 
-// The requests without an answer, and the ways to find them. Every change of phase goes through
-// move_to(), so that the ways always agree with the phases.
+// The table of pending requests, indexed by deadline and by what each request is waiting for.
+//
+// A function that takes a ticket requires that the request is still pending. Lists of tickets are
+// copies, so the caller may change the table while it iterates over one.
 class PendingRequests {
  public:
-  Ticket add(WaitingRequest request);
-  WaitingRequest take(Ticket ticket);
+  Ticket add(PendingRequest request);
 
-  const WaitingRequest& at(Ticket ticket) const { return requests_.at(ticket); }
+  // Removes and returns a request. The caller must send its response; see Responder.
+  PendingRequest remove(Ticket ticket);
 
-  // What a write is to do, for who proposes it now. Nobody needs it here any more, unless it is in
-  // a session: then it may have to be proposed again.
-  std::variant<Put, Delete> hand_out_write(Ticket ticket);
+  // The reference is valid until the request is removed.
+  const PendingRequest& at(Ticket ticket) const { return requests_.at(ticket); }
 
-  void move_to(Ticket ticket, Phase phase);
-  // Back to the queue, though the last attempt may yet be carried out.
-  void try_again(Ticket ticket);
+  // Returns the command for a put or delete request. The data is moved out of the request, unless
+  // the write is in a session and may therefore be proposed again.
+  std::variant<Put, Delete> take_write(Ticket ticket);
+
+  void set_phase(Ticket ticket, Phase phase);
+
+  // Queues a request again whose last attempt may still take effect, and records that it may.
+  void retry(Ticket ticket);
 
   std::size_t size() const { return requests_.size(); }
 
+  // Returns the total weight that the requests had when they were added.
   std::uint64_t bytes() const { return bytes_; }
 
-  std::optional<Ticket> forwarded_with(MessageId message) const;
-  std::optional<Ticket> reading(std::uint64_t read) const;
-  std::vector<Ticket> reading() const;
-  // The one that was proposed first of those that are left.
-  std::optional<Ticket> proposed_at(Index index) const;
-  std::vector<Ticket> proposed_up_to(Index index) const;
-  // Returns a request in the phase Applying whose index is at most this one.
-  std::optional<Ticket> applying_up_to(Index index) const;
-  std::vector<Ticket> overdue(Instant now) const;
-  std::optional<Instant> deadline() const;
+  // Returns the request that was forwarded in this message, if it still waits for the reply.
+  std::optional<Ticket> find_forwarded(MessageId message) const;
 
-  // Those in one phase, oldest first; the proposed ones and the reads are found by their numbers.
+  // Returns the request that waits for the confirmation of this read, if any.
+  std::optional<Ticket> find_read(std::uint64_t read) const;
+
+  // Returns all requests in the phase Reading, in the order of their reads.
+  std::vector<Ticket> reads() const;
+
+  // Returns the earliest proposal at this index, if any. Several terms may propose at one index.
+  std::optional<Ticket> find_proposed(Index index) const;
+
+  // Returns the proposals at or below this index, in log order.
+  std::vector<Ticket> proposed_up_to(Index index) const;
+
+  // Returns the request in the phase Applying with the lowest index, if that is at most `index`.
+  std::optional<Ticket> find_applying(Index index) const;
+
+  // Returns the requests whose deadline is at or before `now`, earliest first.
+  std::vector<Ticket> expired(Instant now) const;
+
+  // Returns the earliest deadline, or nullopt if the table is empty.
+  std::optional<Instant> next_deadline() const;
+
+  // Returns the requests in phase P, oldest first. Proposed, Reading and Applying have their own
+  // lookups above and cannot be used here.
   template <class P>
   std::vector<Ticket> in_phase() const {
     const Tickets& tickets = listed_in<P>();
@@ -145,60 +168,20 @@ class PendingRequests {
     return by_phase_[Phase(P{}).index()];
   }
 
-  void enlist(Ticket ticket, const Phase& phase);
-  void delist(Ticket ticket, const Phase& phase);
+  void add_to_index(Ticket ticket, const Phase& phase);
+  void remove_from_index(Ticket ticket, const Phase& phase);
 
-  // Thousands come and go a second, each with a node in several containers, and outlive what the
-  // heap has ready for so many.
-  std::pmr::unsynchronized_pool_resource nodes_;
-  std::pmr::map<Ticket, WaitingRequest> requests_{&nodes_};
-  std::pmr::set<std::pair<Instant, Ticket>> by_deadline_{&nodes_};
-  std::pmr::map<MessageId, Ticket> by_message_{&nodes_};
-  std::pmr::map<std::uint64_t, Ticket> by_read_{&nodes_};
-  std::pmr::multimap<Index, Ticket> by_index_{&nodes_};
-  std::pmr::set<std::pair<Index, Ticket>> by_applying_{&nodes_};
-  std::pmr::vector<Tickets> by_phase_{std::variant_size_v<Phase>, &nodes_};
+  // Each request has a node in several containers. The pool keeps those allocations off the heap.
+  std::pmr::unsynchronized_pool_resource pool_;
+  std::pmr::map<Ticket, PendingRequest> requests_{&pool_};
+  std::pmr::set<std::pair<Instant, Ticket>> by_deadline_{&pool_};
+  std::pmr::map<MessageId, Ticket> by_message_{&pool_};
+  std::pmr::map<std::uint64_t, Ticket> by_read_{&pool_};
+  std::pmr::multimap<Index, Ticket> by_index_{&pool_};
+  std::pmr::set<std::pair<Index, Ticket>> by_applying_{&pool_};
+  std::pmr::vector<Tickets> by_phase_{std::variant_size_v<Phase>, &pool_};
   std::uint64_t bytes_ = 0;
-  Ticket last_ = 0;
-};
-
-// Of keys.
-bool is_write(const Request& request);
-// Reads, and questions about the cluster: asking twice does no harm.
-bool changes_nothing(const Request& request);
-// Nothing for what is no write, or is in no session.
-std::optional<SessionKey> session_of(const Request& request);
-// Returns true if executing the request twice does no harm: it changes nothing, is an idempotent
-// membership change, or belongs to a session.
-bool may_be_repeated(const Request& request);
-
-// Which forwarded requests this server has taken already, so that a message that the network
-// delivers twice is not carried out twice (catalogue K1). A sender is a data directory under a
-// name: one that was wiped numbers anew, and while it is removed, let in again or replaced, copies
-// of what it sent before may still arrive. So nothing is forgotten because the configuration
-// changed.
-class ForwardedRequests {
- public:
-  // Of each sender; older ones than those count as taken.
-  static constexpr std::size_t remembered_max = 16384;
-  // The one that has been silent the longest is forgotten: its links were closed long before.
-  static constexpr std::size_t senders_max = 64;
-
-  // False when it was taken before, or may have been.
-  bool take(const NodeId& from, DirectoryId directory, MessageId message);
-
- private:
-  struct Sender {
-    Incarnation incarnation;
-    std::uint64_t forgotten = 0;  // numbers up to here
-    std::set<std::uint64_t> taken;
-    std::uint64_t heard = 0;  // of all messages, the last that came from here
-  };
-
-  Sender& sender(const NodeId& from, DirectoryId directory);
-
-  std::map<std::pair<NodeId, DirectoryId>, Sender> senders_;
-  std::uint64_t messages_ = 0;
+  Ticket last_ticket_ = 0;
 };
 
 }  // namespace graftd

@@ -6,6 +6,53 @@
 #include <memory>
 #include <vector>
 
+// The replica: one member of the replicated key-value store, without its I/O.
+//
+// Problem. Raft (core/raft) agrees on a log, and the state machine (core/kv) executes commands.
+// This module connects the two and serves clients: it gets each request to the leader, matches it
+// with its log entry or read confirmation, and responds exactly once, through leader changes, lost
+// messages, restarts and snapshots.
+//
+// Design. Replica::step() takes one input and appends effects (disk writes, messages, responses and
+// events), which ReplicaLoop executes in a safe order. A coordinator in replica.cpp routes the
+// input to a component, and then lets the components catch up in a fixed order:
+//
+//   AppliedState          the store and the client sessions; applies committed entries
+//   PendingRequests       the requests without a response, and what each is waiting for
+//   AdmissionControl      rejects invalid requests, and requests under overload
+//   Forwarder             sends a follower's requests to the leader; drops duplicates there
+//   Proposer              the write path: from request to log entry to response
+//   ReadService           the read path: local reads, ReadIndex and keep-alives
+//   WatchHub              serves watches from the MVCC history
+//   Lessor                expires and renews leases on the leader
+//   MembershipController  joins, removals, promotions and leadership transfers
+//   AutoCompactor         bounds the MVCC history
+//   SnapshotManager       saves the state, compacts the log and installs received snapshots
+//   SnapshotSender        streams the state to followers that lag behind the log
+//   LeaderTracker         detects leader changes and the loss of the leader
+//   Responder             completes a request, locally or toward the follower that forwarded it
+//   RequestTracer         records the events that describe requests
+//
+// A put on a follower passes AdmissionControl, enters PendingRequests and goes through the
+// Forwarder to the leader, whose Proposer appends it. When the entry is applied, the leader's
+// Responder sends the outcome back, and the follower responds once it has applied the entry too.
+//
+// Components receive their dependencies as constructor references, which must outlive them. The
+// dependencies have no cycles, and no component refers to the coordinator. None is thread-safe.
+//
+// Invariants.
+//   * The same inputs produce the same effects in the same order. There are no clocks, threads or
+//     unseeded random numbers here.
+//   * Each client request gets exactly one response, by its deadline at the latest.
+//   * Refused means that the request had no effect and never will. If that is not certain, the
+//     outcome is Unknown.
+//   * The replica retries a request only if it had no effect or is safe to execute twice.
+//   * At the end of each step, all committed entries are applied.
+//   * Only a leader that a quorum has confirmed serves a linearizable read or renews a lease.
+//
+// Authentication, wire protocols and storage are outside this module. "Catalogue" numbers refer to
+// the failures listed in docs/internals/reliability.md.
+
 namespace graftd {
 
 // The whole replica without its outside world: Raft, key-value state, waiting requests. It never
@@ -47,7 +94,7 @@ class Replica {
   std::optional<Incarnation> last_start_of(const NodeId& peer, DirectoryId directory) const;
 
  private:
-  struct State;
+  class State;
   std::unique_ptr<State> state_;
 };
 

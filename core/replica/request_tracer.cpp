@@ -1,19 +1,19 @@
+#include "core/replica/request_tracer.hpp"
+
 #include "core/kv/auth_key.hpp"
 #include "core/overloaded.hpp"
-#include "core/replica/state.hpp"
+#include "core/replica/request_traits.hpp"
 
 #include <algorithm>
 #include <span>
 #include <utility>
 
-// What the stream of events tells of clients' requests, and of what came of them.
-
 namespace graftd {
 
 namespace {
 
-constexpr std::size_t keys_told_max = 16;
-constexpr std::size_t value_told_max = 128;
+constexpr std::size_t traced_keys_max = 16;
+constexpr std::size_t traced_value_bytes_max = 128;
 
 std::string_view kind_of_request(const Request& request) {
   return std::visit(overloaded{
@@ -36,18 +36,19 @@ std::string_view kind_of_request(const Request& request) {
                     request);
 }
 
-std::span<const KeyEvent> first_of(const std::vector<KeyEvent>& events) {
-  return {events.data(), std::min(events.size(), keys_told_max)};
+std::span<const KeyEvent> traced_events(const std::vector<KeyEvent>& events) {
+  return {events.data(), std::min(events.size(), traced_keys_max)};
 }
 
-std::string shown_of(std::string_view key, const std::string& value) {
-  return key == roster_key ? "" : value.substr(0, value_told_max);
+// The value of the key that stores users and roles is secret.
+std::string traced_value(std::string_view key, const std::string& value) {
+  return key == roster_key ? "" : value.substr(0, traced_value_bytes_max);
 }
 
-event::KeyWritten written(const KeyEvent& event) {
+event::KeyWritten key_written(const KeyEvent& event) {
   event::KeyWritten key{.key = event.key};
   if (event.now) {
-    key.value = shown_of(event.key, event.now->value);
+    key.value = traced_value(event.key, event.now->value);
     key.value_bytes = event.now->value.size();
     key.lease = event.now->counts.lease;
   } else {
@@ -56,110 +57,112 @@ event::KeyWritten written(const KeyEvent& event) {
   return key;
 }
 
-// The leases that a transaction has granted and ended.
-void tell_leases(event::Decide& told, const Entry& entry, const Decision& decision) {
+// Adds the leases that the transaction granted and revoked to the event.
+void add_leases(event::Decide& traced, const Entry& entry, const Decision& decision) {
   const std::optional<Command> command = decode_command(entry.payload);
   const KeyTransaction* transaction = command ? transaction_in(*command) : nullptr;
   if (transaction == nullptr) {
     return;
   }
-  for (const Operation& one : decision.held ? transaction->then : transaction->otherwise) {
-    if (const auto* end = std::get_if<EndLease>(&one)) {
-      told.ended.push_back(end->id);
+  for (const Operation& operation : decision.held ? transaction->then : transaction->otherwise) {
+    if (const auto* end = std::get_if<EndLease>(&operation)) {
+      traced.ended.push_back(end->id);
     }
   }
   for (const OperationResult& result : decision.results) {
     if (const auto* granted = std::get_if<LeaseGranted>(&result)) {
-      told.granted.emplace_back(granted->id, granted->time);
+      traced.granted.emplace_back(granted->id, granted->time);
     }
   }
 }
 
 }  // namespace
 
-void Replica::State::record_decision(Turn& turn,
-                                     const Entry& entry,
-                                     Revision before,
-                                     const Decided& decided) {
-  if (!recorder.full()) {
+void RequestTracer::trace_transaction(Occasion& turn,
+                                      const Entry& entry,
+                                      Revision before,
+                                      const Decided& decided,
+                                      const StateMachine& store) {
+  if (!recorder_.full()) {
     return;
   }
-  event::Decide told{.index = entry.index,
-                     .chain = entry.chain,
-                     .revision = decided.revision,
-                     .held = decided.decision.held};
-  tell_leases(told, entry, decided.decision);
+  event::Decide traced{.index = entry.index,
+                       .chain = entry.chain,
+                       .revision = decided.revision,
+                       .held = decided.decision.held};
+  add_leases(traced, entry, decided.decision);
   if (decided.revision > before) {
-    const KeyEvents changes = values.events_of(beginning_with(""), decided.revision, false);
-    told.keys_changed = changes.events.size();
-    for (const KeyEvent& event : first_of(changes.events)) {
-      told.keys.push_back(written(event));
+    const KeyEvents changes = store.events_of(beginning_with(""), decided.revision, false);
+    traced.keys_changed = changes.events.size();
+    for (const KeyEvent& event : traced_events(changes.events)) {
+      traced.keys.push_back(key_written(event));
     }
   }
-  recorder.record(turn, std::move(told));
+  recorder_.record(turn, std::move(traced));
 }
 
-void Replica::State::record_ask(Turn& turn, const WaitingRequest& request) {
-  if (!recorder.full()) {
+void RequestTracer::trace_request(Occasion& turn, const PendingRequest& request) {
+  if (!recorder_.full()) {
     return;
   }
-  event::ClientAsk ask{.op = request.op, .kind = kind_of_request(request.request)};
+  event::ClientAsk traced{.op = request.trace_id, .kind = kind_of_request(request.request)};
   if (const auto* get = std::get_if<GetRequest>(&request.request)) {
-    ask.key = get->key;
-    ask.consistency = get->level == ReadLevel::local ? "local" : "linearizable";
+    traced.key = get->key;
+    traced.consistency = get->level == ReadLevel::local ? "local" : "linearizable";
   } else if (const auto* put = std::get_if<PutRequest>(&request.request);
              put != nullptr && !put->pairs.empty()) {
-    ask.key = put->pairs.front().key;
-    ask.value = put->pairs.front().value.substr(0, value_told_max);
-    ask.value_bytes = put->pairs.front().value.size();
+    traced.key = put->pairs.front().key;
+    traced.value = put->pairs.front().value.substr(0, traced_value_bytes_max);
+    traced.value_bytes = put->pairs.front().value.size();
   } else if (const auto* del = std::get_if<DeleteRequest>(&request.request)) {
-    ask.key = del->key;
+    traced.key = del->key;
   } else if (const auto* watch = std::get_if<WatchRequest>(&request.request)) {
-    ask.key = watch->keys.from;
+    traced.key = watch->keys.from;
   } else if (const auto* renew = std::get_if<RenewRequest>(&request.request)) {
-    ask.lease = renew->lease;
+    traced.lease = renew->lease;
   }
-  recorder.record_cause(turn, std::move(ask));
+  recorder_.record_cause(turn, std::move(traced));
 }
 
-void Replica::State::record_answer(Turn& turn,
-                                   const WaitingRequest& request,
+void RequestTracer::trace_response(Occasion& turn,
+                                   const PendingRequest& request,
                                    const Outcome& outcome) {
-  if (!recorder.full()) {
+  if (!recorder_.full()) {
     return;
   }
-  event::ClientAnswer told{.op = request.op, .us = (turn.now.mono - request.asked).count()};
-  // Only a write has a place in the log: who counts writes goes by it. Members are told of by
-  // event::ConfigurationChange.
+  event::ClientAnswer traced{.op = request.trace_id,
+                             .us = (turn.now.mono - request.received_at).count()};
+  // Consumers count writes by their index, so other responses carry none. Membership changes are
+  // reported by event::ConfigurationChange.
   const bool writes = is_write(request.request);
   std::visit(overloaded{
                  [&](const Applied& it) {
-                   told.status = "ok";
-                   told.index = writes ? it.index : Index{};
+                   traced.status = "ok";
+                   traced.index = writes ? it.index : Index{};
                  },
                  [&](const Found& it) {
-                   told.status = "ok";
-                   told.index = {it.revision.value};
+                   traced.status = "ok";
+                   traced.index = {it.revision.value};
                    const auto* get = std::get_if<GetRequest>(&request.request);
-                   told.value = get != nullptr ? shown_of(get->key, it.value) : "";
+                   traced.value = get != nullptr ? traced_value(get->key, it.value) : "";
                  },
                  [&](const Decided& it) {
-                   told.status = it.decision.held ? "ok" : "else";
-                   told.index = it.index;
+                   traced.status = it.decision.held ? "ok" : "else";
+                   traced.index = it.index;
                  },
                  [&](const Watched& it) {
-                   told.status = "ok";
-                   for (const KeyEvent& event : first_of(it.told.events)) {
-                     told.watched.push_back({event.key, event.at});
+                   traced.status = "ok";
+                   for (const KeyEvent& event : traced_events(it.told.events)) {
+                     traced.watched.push_back({event.key, event.at});
                    }
                  },
-                 [&](const Missing&) { told.status = "missing"; },
-                 [&](const Refused&) { told.status = "refused"; },
-                 [&](const Unknown&) { told.status = "unknown"; },
-                 [&](const auto&) { told.status = "ok"; },
+                 [&](const Missing&) { traced.status = "missing"; },
+                 [&](const Refused&) { traced.status = "refused"; },
+                 [&](const Unknown&) { traced.status = "unknown"; },
+                 [&](const auto&) { traced.status = "ok"; },
              },
              outcome);
-  recorder.record(turn, std::move(told));
+  recorder_.record(turn, std::move(traced));
 }
 
 }  // namespace graftd

@@ -1,71 +1,84 @@
 #pragma once
 
-#include "core/kv/transaction.hpp"
+#include "core/kv/request.hpp"
+#include "core/kv/state_machine.hpp"
 #include "core/replica/pending_requests.hpp"
-#include "core/types.hpp"
+#include "core/replica/watch_index.hpp"
 
 #include <cstddef>
 #include <map>
-#include <set>
-#include <string>
-#include <string_view>
+#include <optional>
+#include <vector>
 
 namespace graftd {
 
-// Watches that wait for something to happen to their keys, and the ways to find those whom a key
-// concerns: single keys and beginnings of keys by name, since there are thousands of them; other
-// ranges one after the other.
-class Watches {
+// Serves watches from this member's MVCC history, whichever member is the leader.
+//
+// A watch is a series of long polls. Each WatchRequest gets one batch of events and the revision at
+// which the next request continues. A request with nothing to report is parked here until one of
+// its keys changes. No events are buffered, so a slow client costs no memory.
+//
+// The hub only computes outcomes; the caller sends them. A watch is no longer parked once its
+// outcome has been returned. `leader_lost` means that the member's LeaderContact is `lost`.
+class WatchHub {
  public:
-  // It has seen all that is before `next`.
-  void add(Ticket ticket, const KeyRange& keys, Revision next);
-  void remove(Ticket ticket);
-
-  // Where it goes on.
-  Revision next(Ticket ticket) const { return waiting_.at(ticket).next; }
-
-  bool empty() const { return waiting_.empty(); }
-
-  std::size_t size() const { return waiting_.size(); }
-
-  std::set<Ticket> all() const;
-  // Adds those that want to know of this key.
-  void find(std::string_view key, std::set<Ticket>& concerned) const;
-
- private:
-  using ByName = std::map<std::string, std::set<Ticket>, std::less<>>;
-
-  struct Waiting {
-    KeyRange keys;
-    Revision next;
+  struct Response {
+    Ticket ticket = 0;
+    Outcome outcome;
   };
 
-  // Where a range is listed; nothing: under other ranges.
-  ByName* names_for(const KeyRange& keys);
+  explicit WatchHub(const StateMachine& store) : store_(store) {}
 
-  std::map<Ticket, Waiting> waiting_;
-  ByName keys_;
-  ByName beginnings_;
-  std::map<std::size_t, std::size_t> lengths_;  // of the beginnings: how many there are
-  std::set<Ticket> others_;
-};
+  // Serves a request, or parks it under `ticket` and returns nullopt. The outcome is Watched,
+  // `compacted` if the start revision is gone, or `no_quorum` if a request that requires a leader
+  // would have to wait without one. A parked `request` is not copied, and must stay valid.
+  std::optional<Outcome> watch(Ticket ticket,
+                               const WatchRequest& request,
+                               Instant now,
+                               bool leader_lost);
 
-// Keeps compacted history in memory for watches that have just been answered and are about to ask
-// for more. Without it, a compaction between two polls would cancel a watch that is keeping up.
-class HistoryHold {
- public:
-  // Holds the history from this revision on for one to two seconds.
-  void hold(Revision from, Instant now);
-  // Returns the oldest revision that is held; json_safe_limit if none is.
-  Revision oldest(Instant now);
+  // Returns the outcomes of the parked watches whose keys have changed since the last call, in
+  // ticket order. Call it after the store has changed and before compacted history is freed.
+  std::vector<Response> notify(Instant now, bool leader_lost);
+
+  // Ends a parked watch at its deadline. Returns an empty batch with the revision to continue at.
+  Outcome expire(Ticket ticket, Instant now);
+
+  // Fails the parked watches that require a leader with `no_quorum`, in ticket order.
+  std::vector<Response> on_leader_lost();
+
+  // Returns the oldest revision that must stay in memory, or json_safe_limit if there is none. Each
+  // batch pins its revisions for one to two seconds. Otherwise a compaction between two polls would
+  // cancel a watch that is keeping up.
+  Revision oldest_pinned(Instant now);
+
+  // Returns the number of parked watches.
+  std::size_t size() const { return parked_.size(); }
 
  private:
-  static constexpr Duration period = std::chrono::seconds(1);
-  static constexpr Revision none{json_safe_limit};
+  struct Parked {
+    const WatchRequest* request = nullptr;
+    Revision next;  // The watch has seen all earlier revisions.
+  };
 
-  Instant period_began_;
-  Revision current_ = none;
-  Revision previous_ = none;
+  static constexpr Duration pin_period = std::chrono::seconds(1);
+  static constexpr Revision nothing_pinned{json_safe_limit};
+
+  // Returns the outcome of `watch`, or advances watch.next and returns nullopt if it has to wait.
+  // `oldest` is the first revision that it may read.
+  std::optional<Outcome> poll(Parked& watch, Revision oldest, Instant now, bool leader_lost);
+  // Pins the revisions of a batch and returns it as an outcome.
+  Outcome deliver(KeyEvents batch, Instant now);
+  void unpark(Ticket ticket);
+
+  const StateMachine& store_;
+  std::map<Ticket, Parked> parked_;
+  WatchIndex index_;
+  Revision notified_;  // Parked watches have no events up to this revision.
+
+  Instant pin_period_start_;
+  Revision pinned_now_ = nothing_pinned;     // In the current period.
+  Revision pinned_before_ = nothing_pinned;  // In the previous period.
 };
 
 }  // namespace graftd

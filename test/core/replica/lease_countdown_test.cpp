@@ -10,14 +10,14 @@ using namespace std::chrono_literals;
 // One lease of 6 s under a series of leaders, whose entries are committed at once.
 struct LeaseUnderLeaders {
   LeaseUnderLeaders() {
-    lessor.start(leases, now);
+    countdown.start(leases, now);
     leases.grant(id, 6s, applied);
-    lessor.grant(id, 6s);
+    countdown.grant(id, 6s);
   }
 
   void elect() {
-    lessor.start(leases, now);
-    lessor.advance(now, true);
+    countdown.start(leases, now);
+    countdown.advance(now, true);
   }
 
   void commit(const std::optional<LeaseCheckpoint>& checkpoint) {
@@ -29,19 +29,19 @@ struct LeaseUnderLeaders {
 
   void run(Duration time, bool has_quorum = true) {
     for (const Instant end = now + time; now < end && !has_expired;) {
-      now = std::min({now + 50ms, end, lessor.next_deadline().value_or(end)});
-      lessor.advance(now, has_quorum);
-      lessor.resume(leases, applied);
-      has_expired = !lessor.take_expired(1).empty();
-      commit(lessor.take_checkpoint(applied, applied.next()));
+      now = std::min({now + 50ms, end, countdown.next_deadline().value_or(end)});
+      countdown.advance(now, has_quorum);
+      countdown.resume(leases, applied);
+      has_expired = !countdown.take_expired(1).empty();
+      commit(countdown.take_checkpoint(applied, applied.next()));
     }
   }
 
-  void renew() { commit(lessor.renew(id, *leases.find(id), applied)); }
+  void renew() { commit(countdown.renew(id, *leases.find(id), applied)); }
 
   const LeaseId id{9};
   ReplicaOptions options;
-  Lessor lessor{options};
+  LeaseCountdown countdown{options};
   Leases leases;
   Instant now{};
   Index applied{1};
@@ -81,11 +81,11 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders,
                   "L1: a keep-alive also clears a checkpoint that is not applied yet") {
   std::optional<LeaseCheckpoint> proposed;
   while (!proposed) {
-    lessor.advance(now += 50ms, true);
-    proposed = lessor.take_checkpoint(applied, applied.next());
+    countdown.advance(now += 50ms, true);
+    proposed = countdown.take_checkpoint(applied, applied.next());
   }
-  CHECK(lessor.renew(id, *leases.find(id), applied).has_value());
-  CHECK(lessor.renew(id, *leases.find(id), applied).has_value());
+  CHECK(countdown.renew(id, *leases.find(id), applied).has_value());
+  CHECK(countdown.renew(id, *leases.find(id), applied).has_value());
 }
 
 TEST_CASE_FIXTURE(LeaseUnderLeaders,
@@ -98,9 +98,9 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders,
 
 TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: the TTL starts when a slow keep-alive is acknowledged") {
   run(5s);
-  const std::optional<LeaseCheckpoint> clearing = lessor.renew(id, *leases.find(id), applied);
+  const std::optional<LeaseCheckpoint> clearing = countdown.renew(id, *leases.find(id), applied);
   REQUIRE(clearing);
-  lessor.suspend(id, applied.next());
+  countdown.suspend(id, applied.next());
   run(10s);
   commit(clearing);
   run(5900ms);

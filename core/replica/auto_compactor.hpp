@@ -1,0 +1,57 @@
+#pragma once
+
+#include "core/raft/raft.hpp"
+#include "core/replica/applied_state.hpp"
+#include "core/replica/effects.hpp"
+#include "core/replica/options.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace graftd {
+
+// Bounds the size of the MVCC history (core/kv/history.hpp).
+//
+// The leader proposes a compaction when the history exceeds ReplicaOptions::history_bytes_max. It
+// keeps revisions that are younger than ReplicaOptions::history_min, unless the history exceeds the
+// hard limit of ten times that size. Every member frees compacted history incrementally.
+class AutoCompactor {
+ public:
+  AutoCompactor(const ReplicaOptions& options, Raft& raft, AppliedState& state)
+      : options_(options), raft_(raft), state_(state) {}
+
+  // Frees some compacted history older than `keep_from`. Once all of it is freed, the leader
+  // proposes the next compaction if one is due and the previous one has been applied.
+  void advance(Turn& turn, Revision keep_from);
+
+  // Returns true if the history is larger than the hard limit.
+  bool exceeds_hard_limit() const;
+
+  // Returns the size of the history as a percentage of the hard limit.
+  std::uint64_t usage_percent() const;
+
+ private:
+  // The store was at `revision` at the time `at`.
+  struct Sample {
+    Revision revision;
+    Instant at;
+  };
+
+  static constexpr std::uint64_t hard_limit_factor = 10;
+  static constexpr Duration sample_interval = std::chrono::seconds(1);
+  static constexpr std::size_t samples_max = 4096;  // At the limit every other sample is dropped.
+
+  void sample_revision(Revision current, Instant now);
+  // Returns the newest revision that is known to be at least `age` old, or 0.
+  Revision older_than(Duration age, Instant now) const;
+
+  const ReplicaOptions& options_;
+  Raft& raft_;
+  AppliedState& state_;
+  std::optional<Index> proposed_;  // The entry of the last compaction that this member proposed.
+  std::vector<Sample> samples_;    // Oldest first; taken only while this member is the leader.
+};
+
+}  // namespace graftd

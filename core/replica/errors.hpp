@@ -1,0 +1,22 @@
+#pragma once
+
+#include "core/kv/request.hpp"
+
+namespace graftd {
+
+// The errors that both reads and applied commands can produce. `store` holds the current and the
+// compacted revision, which the messages quote.
+
+// Returns the error for a revision that has been compacted. A `requested` of 0 is not quoted.
+Refused compacted_error(Revision requested, const Revisions& store);
+
+// Returns the error for a revision that does not exist yet. A `requested` of 0 is not quoted.
+Refused future_revision_error(Revision requested, const Revisions& store);
+
+// Returns the error for a command that the state machine rejected with `flaw`.
+Refused command_error(Flaw flaw, const Revisions& store);
+
+// Returns the error for a request that was authorized against outdated users or roles.
+Refused stale_auth_error();
+
+}  // namespace graftd

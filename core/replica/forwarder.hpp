@@ -1,0 +1,79 @@
+#pragma once
+
+#include "core/raft/raft.hpp"
+#include "core/replica/applied_state.hpp"
+#include "core/replica/effects.hpp"
+#include "core/replica/forward_deduplicator.hpp"
+#include "core/replica/pending_requests.hpp"
+#include "core/replica/responder.hpp"
+
+#include <optional>
+
+namespace graftd {
+
+// Forwards requests from a follower to the leader, over at most one hop, and handles the replies.
+//
+// A forwarded request is sent again only if the leader rejected it or if is_retryable() holds, so
+// no write is executed twice. Functions that queue a request again leave its dispatch to the
+// caller.
+class Forwarder {
+ public:
+  // `raft` must not have taken a step yet.
+  Forwarder(const NodeId& self,
+            Raft& raft,
+            const AppliedState& state,
+            PendingRequests& pending,
+            Responder& responder)
+      : self_(self),
+        raft_(raft),
+        state_(state),
+        pending_(pending),
+        responder_(responder),
+        untracked_term_(raft.term()) {}
+
+  // ---- On the member that the client contacted ----
+
+  // Sends a pending request to `leader` and moves it to phase::Forwarded.
+  void forward(Turn& turn, Ticket ticket, const NodeId& leader);
+
+  // Handles the leader's reply and its decoded `outcome`. The response is held until this member
+  // has applied the leader's state, so that the client can read its own writes here. If the sender
+  // no longer leads, the request is queued again, and its ticket is returned if it should be
+  // dispatched right away.
+  std::optional<Ticket> on_reply(Turn& turn,
+                                 const Message& message,
+                                 const ForwardReply& reply,
+                                 Outcome&& outcome);
+
+  // Sends the held responses whose entries have been applied. If `keeping_up` is false, sends all
+  // of them: they are still correct, and catching up may take longer than the client waits.
+  void release_responses(Turn& turn, bool keeping_up);
+
+  // Queues the retryable requests that were sent to `peer` again, and answers the others with
+  // Unknown.
+  void on_disconnected(Turn& turn, const NodeId& peer);
+
+  // Queues all retryable forwarded requests again. The others wait for their reply or deadline.
+  void on_leader_changed();
+
+  // ---- On the member that receives a forwarded request ----
+
+  // Returns true if the ForwardRequest in `message` is certainly new. Otherwise the caller must
+  // drop it without a reply, because an error would claim that it had no effect (catalogue K1, K3).
+  bool accept(const Message& message, DirectoryId directory);
+
+  // Makes accept() reject all requests up to the current term. Call it when the data directory
+  // turns out to be an old copy, because this member may have executed any of them.
+  void on_state_lost() { untracked_term_ = raft_.term(); }
+
+ private:
+  const NodeId self_;
+  Raft& raft_;
+  const AppliedState& state_;
+  PendingRequests& pending_;
+  Responder& responder_;
+  ForwardDeduplicator deduplicator_;
+  Term untracked_term_;  // Requests up to this term may have been accepted before a restart.
+};
+
+}  // namespace graftd

@@ -1,0 +1,56 @@
+#include "core/replica/leader_tracker.hpp"
+
+#include <utility>
+
+namespace graftd {
+
+LeaderTracker::LeaderTracker(const ReplicaOptions& options, const Raft& raft, Instant now)
+    : raft_(raft), lost_after_(3 * options.election_timeout), lost_at_(now + lost_after_) {}
+
+LeaderView LeaderTracker::current_view() const {
+  LeaderView view{.is_leader = raft_.leads(),
+                  .transferring = raft_.transferring(),
+                  .term = raft_.term(),
+                  .leader = std::nullopt};
+  if (!view.is_leader && raft_.leader_heard()) {
+    view.leader = raft_.leader();
+  }
+  return view;
+}
+
+std::optional<LeaderView> LeaderTracker::update_view(Instant now) {
+  LeaderView current = current_view();
+  if (current == view_) {
+    return std::nullopt;
+  }
+  if (current.has_leader() && std::exchange(leader_term_, current.term) != current.term) {
+    ++leader_changes_;  // A term has at most one leader.
+    leader_since_ = now;
+  }
+  return std::exchange(view_, std::move(current));
+}
+
+bool LeaderTracker::update_contact(Instant now) {
+  if (raft_.has_leader(now)) {
+    contact_ = LeaderContact::present;
+  } else if (contact_ == LeaderContact::present) {
+    contact_ = LeaderContact::absent;
+    lost_at_ = now + lost_after_;
+  } else if (contact_ == LeaderContact::absent && now >= lost_at_) {
+    contact_ = LeaderContact::lost;
+    return true;
+  }
+  return false;
+}
+
+void LeaderTracker::update_last_heard() {
+  if (raft_.leader_heard()) {
+    last_heard_ = raft_.leader_heard();
+  }
+}
+
+std::optional<Instant> LeaderTracker::next_deadline() const {
+  return contact_ == LeaderContact::absent ? std::optional(lost_at_) : std::nullopt;
+}
+
+}  // namespace graftd

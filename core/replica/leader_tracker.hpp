@@ -1,0 +1,71 @@
+#pragma once
+
+#include "core/raft/raft.hpp"
+#include "core/replica/effects.hpp"
+#include "core/replica/options.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace graftd {
+
+// The part of the Raft state that determines where a request goes.
+struct LeaderView {
+  bool is_leader = false;
+  bool transferring = false;  // This member is transferring its leadership.
+  Term term;
+  std::optional<NodeId> leader;  // Another member that leads and is believed to be alive.
+  bool operator==(const LeaderView&) const = default;
+
+  bool has_leader() const { return is_leader || leader.has_value(); }
+};
+
+// Detects leader changes and the loss of the leader, and keeps the statistics on both.
+class LeaderTracker {
+ public:
+  LeaderTracker(const ReplicaOptions& options, const Raft& raft, Instant now);
+
+  // Returns the view according to Raft's present state, which may be newer than view().
+  LeaderView current_view() const;
+
+  // Returns the view as of the last update_view().
+  const LeaderView& view() const { return view_; }
+
+  // Refreshes view(). Returns the previous view if it has changed, otherwise nullopt.
+  std::optional<LeaderView> update_view(Instant now);
+
+  // Refreshes contact(). Returns true if it has just become LeaderContact::lost.
+  bool update_contact(Instant now);
+
+  // Refreshes last_heard().
+  void update_last_heard();
+
+  LeaderContact contact() const { return contact_; }
+
+  bool is_lost() const { return contact_ == LeaderContact::lost; }
+
+  // Returns when an absent leader will count as lost; nullopt unless contact() is `absent`.
+  std::optional<Instant> next_deadline() const;
+
+  // Returns when this member last received a message from any leader, or nullopt if it never has.
+  std::optional<Instant> last_heard() const { return last_heard_; }
+
+  // Returns the number of terms in which this member has known a leader since it started.
+  std::uint64_t leader_changes() const { return leader_changes_; }
+
+  // Returns when this member first knew the leader of the latest such term.
+  Instant leader_since() const { return leader_since_; }
+
+ private:
+  const Raft& raft_;
+  const Duration lost_after_;
+  LeaderView view_;
+  LeaderContact contact_ = LeaderContact::absent;
+  Instant lost_at_;
+  std::optional<Instant> last_heard_;
+  Term leader_term_;  // The last term in which a leader was known.
+  Instant leader_since_;
+  std::uint64_t leader_changes_ = 0;
+};
+
+}  // namespace graftd

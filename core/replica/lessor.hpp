@@ -1,0 +1,59 @@
+#pragma once
+
+#include "core/raft/raft.hpp"
+#include "core/replica/applied_state.hpp"
+#include "core/replica/effects.hpp"
+#include "core/replica/lease_countdown.hpp"
+#include "core/replica/options.hpp"
+
+#include <optional>
+#include <variant>
+
+namespace graftd {
+
+// Expires and renews leases on the leader. The leases themselves are replicated state
+// (core/kv/leases.hpp); their remaining time is known only to the leader's LeaseCountdown. A lease
+// expires when the lessor proposes its revocation and that entry is applied.
+class Lessor {
+ public:
+  Lessor(const ReplicaOptions& options, Raft& raft, const AppliedState& state)
+      : raft_(raft), state_(state), countdown_(options) {}
+
+  // Advances the lease clock. Call it at the start of each step, before any other function.
+  void advance_clock(Instant now);
+
+  // Starts and stops timers for the leases that an applied entry granted and revoked.
+  void on_applied(const AppliedState::Result& result);
+
+  // Starts or stops the countdown according to this member's role. On the leader, proposes the
+  // revocation of up to 100 expired leases, and a checkpoint if one is due.
+  void advance(Turn& turn);
+
+  // Returns when advance() must run next, or nullopt if no timer is running.
+  std::optional<Instant> next_deadline() const { return countdown_.next_deadline(); }
+
+  // Handles a keep-alive. A quorum must have confirmed the leader since the request arrived,
+  // because a deposed leader must not extend a lease (catalogue L1).
+  //
+  // Returns Renewed, Missing if the lease is unknown or has expired, or a checkpoint that must be
+  // committed first. In that case the caller proposes the checkpoint, calls suspend(), and responds
+  // with renewal_outcome() once the entry is applied.
+  std::variant<Outcome, LeaseCheckpoint> renew(LeaseId id);
+
+  // Stops the timer of a lease until the entry that is now last in the log is applied.
+  void suspend(LeaseId id) { countdown_.suspend(id, raft_.log().last_index()); }
+
+  // Returns a LeasesReport on one lease and its keys, or on all leases without keys if `id` is 0.
+  // Returns Missing for an unknown lease. Only the leader reports a remaining time other than 0.
+  Outcome report(LeaseId id) const;
+
+ private:
+  Raft& raft_;
+  const AppliedState& state_;
+  LeaseCountdown countdown_;
+};
+
+// Returns Renewed or Missing for a keep-alive whose checkpoint has just been applied to `leases`.
+Outcome renewal_outcome(const Leases& leases, LeaseId id);
+
+}  // namespace graftd

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "core/kv/request.hpp"
+
+#include <optional>
+
+namespace graftd {
+
+// Returns true for a put, a delete or a transaction.
+bool is_write(const Request& request);
+
+// Returns true for reads, watches, keep-alives and queries about the cluster.
+bool changes_nothing(const Request& request);
+
+// Returns true for a read of keys or leases that any member serves from its own state.
+bool is_local_read(const Request& request);
+
+// Returns the session key of a write, or nullopt if the request is not a write in a session.
+std::optional<SessionKey> session_of(const Request& request);
+
+// Returns true if executing the request twice does no harm: it changes nothing, is an idempotent
+// membership change, or belongs to a session.
+bool is_retryable(const Request& request);
+
+}  // namespace graftd

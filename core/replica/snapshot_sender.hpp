@@ -1,0 +1,73 @@
+#pragma once
+
+#include "core/raft/raft.hpp"
+#include "core/replica/applied_state.hpp"
+#include "core/replica/effects.hpp"
+#include "core/replica/options.hpp"
+#include "core/replica/payloads.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace graftd {
+
+// Streams the leader's applied state to followers that need entries which the log no longer has
+// (thesis §5.3).
+//
+// A transfer reads a copy-on-write view of the store, so writes continue while it runs. One chunk
+// is in flight per follower, and the next is sent when the follower has made it durable.
+class SnapshotSender {
+ public:
+  SnapshotSender(const ReplicaOptions& options, Raft& raft, AppliedState& state)
+      : options_(options), raft_(raft), state_(state) {}
+
+  // Starts a transfer to each follower that needs one, ends those that are no longer needed, and
+  // resends chunks that have been unacknowledged for an election timeout.
+  void advance(Turn& turn);
+
+  // Sends the next chunk, or ends the transfer if the follower has installed the snapshot or lost
+  // its chunks. Ignores replies to other transfers.
+  void on_install_reply(Turn& turn, const Message& message, const InstallReply& reply);
+
+  // Resends the chunk in flight to `peer`, if there is one.
+  void on_connected(Turn& turn, const NodeId& peer);
+
+  // Returns the index after which the log must be kept, or nullopt if no follower needs it. Without
+  // those entries a follower would need another snapshot right away. Stops tracking followers that
+  // have caught up or have been silent for ten seconds.
+  std::optional<Index> log_needed_after(Instant now);
+
+  // Returns the oldest revision that a transfer has yet to read, or json_safe_limit. A snapshot
+  // must carry the history that the leader had at its index, or members would disagree on what is
+  // compacted. A silent follower pins nothing, and its transfer restarts if the history is freed.
+  Revision oldest_pinned(Instant now) const;
+
+ private:
+  struct Transfer {
+    std::uint64_t id = 0;
+    SnapshotHead head;
+    // The sessions and leases, encoded when the transfer starts because they have no old versions.
+    std::vector<Record> records;
+    std::size_t records_sent = 0;
+    std::optional<History::Reader> history;  // nullopt once all of it has been read.
+    InstallRequest in_flight;
+    Instant sent_at;
+  };
+
+  void start(Turn& turn, const NodeId& peer, Transfer& transfer);
+  SnapshotChunk next_chunk(const NodeId& peer, Transfer& transfer);
+  void send_chunk(Turn& turn, const NodeId& peer, Transfer& transfer);
+
+  const ReplicaOptions& options_;
+  Raft& raft_;
+  AppliedState& state_;
+  std::map<NodeId, Transfer> transfers_;
+  std::uint64_t last_transfer_id_ = 0;
+  std::set<NodeId> catching_up_;  // Have installed a snapshot and are receiving the log after it.
+};
+
+}  // namespace graftd

@@ -1,0 +1,34 @@
+#include "core/replica/leader_tracker.hpp"
+
+#include "test/core/replica/member_fixture.hpp"
+
+#include <doctest/doctest.h>
+
+namespace graftd {
+
+TEST_CASE_FIXTURE(MemberFixture, "an election changes the view once") {
+  LeaderTracker tracker(options, raft, turn.now.mono);
+  elect();
+  CHECK(tracker.current_view().is_leader);
+  CHECK_FALSE(tracker.update_view(turn.now.mono).value().is_leader);
+  CHECK_FALSE(tracker.update_view(turn.now.mono));
+  CHECK(tracker.leader_changes() == 1);
+  CHECK(tracker.leader_since() == turn.now.mono);
+}
+
+TEST_CASE_FIXTURE(
+    MemberFixture,
+    "the leader counts as lost after three election timeouts, until there is one again") {
+  LeaderTracker tracker(options, raft, turn.now.mono);
+  const Instant due = turn.now.mono + 3 * options.election_timeout;
+  CHECK(tracker.next_deadline() == due);
+  CHECK_FALSE(tracker.update_contact(due - 1us));
+  CHECK(tracker.update_contact(due));
+  CHECK_FALSE(tracker.update_contact(due));
+  CHECK(tracker.is_lost());
+  elect();
+  tracker.update_contact(turn.now.mono);
+  CHECK(tracker.contact() == LeaderContact::present);
+}
+
+}  // namespace graftd
