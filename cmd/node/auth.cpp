@@ -1,53 +1,58 @@
-// What a running node does for net/auth: it shows it the roster, and tells its audit.
+#include "cmd/node/auth.hpp"
+
 #include "cmd/logging/log.hpp"
-#include "cmd/node/process_state.hpp"
-
-#include <boost/asio/post.hpp>
-
-#include <utility>
+#include "cmd/node/clock.hpp"
 
 namespace graftd {
 
-void NodeProcess::State::follow_roster() {
-  if (const Versioned* roster = replica->find(roster_key)) {
-    front.warden().adopt(roster->revision, roster->value);
+void AuthFollower::refresh() {
+  if (const Versioned* state = replica_.find(roster_key)) {
+    service_.adopt(state->revision, state->value);
   }
 }
 
-void NodeProcess::State::warn_if_open(const StatusReport& status) {
-  const bool wants_tls = front.warden().encryption() == Encryption::required;
-  const bool is_closed = front.warden().in_force()->roster.closed;
-  if (is_closed && !wants_tls) {
+void AuthFollower::on_tick(const StatusReport& status) {
+  if (status.caught_up) {
+    refresh();
+    service_.note_caught_up();
+  }
+  warn_if_insecure(status.caught_up);
+}
+
+void AuthFollower::audit_rejected_peer(const std::string& from, const std::string& reason) {
+  service_.audit({.from = from, .what = "a peer connection", .why = reason}, instant_now());
+}
+
+void AuthFollower::warn_if_insecure(bool caught_up) const {
+  const bool requires_tls = service_.encryption() == Encryption::required;
+  const bool auth_enabled = service_.in_force()->roster.closed;
+  if (auth_enabled && !requires_tls) {
     log_lasting_warning("authentication can be bypassed through the peer port",
                         {{"hint", "start this node with -certs and without -insecure"}});
-  } else if (!is_closed && wants_tls && status.caught_up) {
+  } else if (!auth_enabled && requires_tls && caught_up) {
     log_lasting_warning(
         "authentication is disabled; every client with a certificate from the CA has full access",
         {{"hint", "enable it with `graftd client -certs DIR/admin token new admin -role admin`"}});
   }
 }
 
-void NodeProcess::State::audit_peer(const std::string& from, const std::string& why) {
-  front.warden().audit({.from = from, .what = "a peer connection", .why = why}, moment_now().mono);
-}
-
-void NodeProcess::State::audit(const Audit& it) {
-  event::LogLine line{.level = it.allowed ? "info" : "warn",
-                      .module = "audit",
-                      .message = it.allowed ? "audit: request allowed" : "audit: request denied",
-                      .details = {{"who", it.who},
-                                  {"from", it.from},
-                                  {"what", it.what},
-                                  {"allowed", it.allowed ? "true" : "false"},
-                                  {"why", it.why}}};
-  log_at(it.allowed ? LogLevel::info : LogLevel::warn,
+event::LogLine log_audit_record(const Audit& record) {
+  event::LogLine line{
+      .level = record.allowed ? "info" : "warn",
+      .module = "audit",
+      .message = record.allowed ? "audit: request allowed" : "audit: request denied",
+      .details = {{"who", record.who},
+                  {"from", record.from},
+                  {"what", record.what},
+                  {"allowed", record.allowed ? "true" : "false"},
+                  {"why", record.why}}};
+  log_at(record.allowed ? LogLevel::info : LogLevel::warn,
          LogMessage{line.message,
-                    {{"who", it.who}, {"from", it.from}, {"what", it.what}, {"why", it.why}}});
-  boost::asio::post(loop, [this, line = std::move(line)] {
-    if (!opening) {
-      replica_loop->take(Report{line});
-    }
-  });
+                    {{"who", record.who},
+                     {"from", record.from},
+                     {"what", record.what},
+                     {"why", record.why}}});
+  return line;
 }
 
 }  // namespace graftd

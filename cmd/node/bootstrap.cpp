@@ -4,15 +4,14 @@
 #include "cmd/logging/log.hpp"
 #include "cmd/node/membership.hpp"
 #include "cmd/node/open_store.hpp"
-#include "cmd/node/process_state.hpp"
 #include "core/kv/command.hpp"
-#include "core/replica/request_traits.hpp"
 #include "store/state/wipe.hpp"
 
-#include <boost/asio/post.hpp>
+#include <boost/asio/io_context.hpp>
 
 #include <algorithm>
 #include <chrono>
+#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -33,12 +32,6 @@ bool is_called(const std::string& host, const NodeOptions& options) {
   const std::string own = host_name();
   return host == options.http_advertised.host || host == own || host.starts_with(own + ".") ||
          host == options.id.text || host.starts_with(options.id.text + ".");
-}
-
-template <class Read>
-bool is_promised(const Request& request) {
-  const auto* read = std::get_if<Read>(&request);
-  return read != nullptr && read->level == ReadLevel::linearizable;
 }
 
 // Whoever has promised something goes before who has not, and many before few.
@@ -250,156 +243,6 @@ void finish_leaving(DataDirectory& directory) {
   if (directory.holds(leaving_mark)) {
     leave_cluster(directory);
   }
-}
-
-Inquiry::~Inquiry() {
-  stop_ = true;
-  if (asker_.joinable()) {
-    asker_.join();
-  }
-}
-
-bool Inquiry::ask(Question question, Told told) {
-  if (asking_) {
-    return false;
-  }
-  if (asker_.joinable()) {
-    asker_.join();  // it has posted its answer
-  }
-  asking_ = true;
-  asker_ = std::thread([this, question = std::move(question), told = std::move(told)] {
-    boost::asio::post(loop_, [this, told, found = question(stop_)] {
-      asking_ = false;
-      if (found) {
-        told(*found);
-      }
-    });
-  });
-  return true;
-}
-
-// ---- a founder that runs ----
-
-void NodeProcess::State::note_founding(const OpenedStore& opened) {
-  founder = opened.founder;
-  founded = opened.founded;
-  took_writes = opened.took_writes;
-  end_gathering = opened.end_gathering;
-  gathering = end_gathering != nullptr;
-  others = gathering ? other_peers(options) : std::vector<HostPort>();
-}
-
-// A founder may be a member that lost its disk, and its cluster a second one beside an older. When
-// as many have joined it as the older one has, it has a history of its own, and stays.
-void NodeProcess::State::on_foreign_call(const ForeignCall& call) {
-  const auto may_be_second = [this, is_older = call.cluster < identity.cluster] {
-    const std::size_t members = replica->configuration().members.size();
-    return !ending && founder && !gathering && (members == 1 || (members > 1 && is_older));
-  };
-  if (!may_be_second()) {
-    return;
-  }
-  const auto question = [call, self = identity.node](const std::atomic<bool>& stop) {
-    return confirm(call, self, stop);
-  };
-  inquiry.ask(question, [this, call, may_be_second](const OtherCluster& older) {
-    const std::size_t members = replica->configuration().members.size();
-    if (!may_be_second() || (members > 1 && members >= older.members)) {
-      return;
-    }
-    if (members == 1 && !took_writes) {
-      return go_back(older, call.caller.text + " lists this node as a member");
-    }
-    log_error(
-        "this node is a member of an older cluster but has bootstrapped a new one",
-        {{"peer", call.caller.text},
-         {"other_cluster", call.cluster.text},
-         {"cluster", identity.cluster.text},
-         {"reason",
-          members == 1 ? "the new cluster has accepted writes"
-                       : "the new cluster has other members, but fewer"},
-         {"data_dir", options.data_directory},
-         {"hint",
-          "the new cluster's data stays in data_dir; to rejoin the older cluster, start with "
-          "another, empty directory; to keep both clusters, start once with -force-new-cluster"}});
-    end(node_exit_refused);
-  });
-}
-
-bool NodeProcess::State::gathers() {
-  if (!gathering) {
-    return false;
-  }
-  // Servers are added one by one: all others voted before the last change, which may be undone.
-  const std::size_t unsettled = replica->configuration_is_committed() ? 0 : 1;
-  const std::size_t voters =
-      std::max(replica->configuration().voters().size(), unsettled) - unsettled;
-  gathering = voters < majority_of(options.peers) && replica->status(moment_now().mono).keys == 0;
-  return gathering;
-}
-
-// About once a second.
-void NodeProcess::State::look_for_better_cluster() {
-  if (!end_gathering || ending) {
-    return;
-  }
-  if (!gathers()) {
-    const auto question = [end = end_gathering](const std::atomic<bool>& /*stop*/) {
-      end();
-      return std::optional<OtherCluster>();
-    };
-    if (inquiry.ask(question, {})) {
-      end_gathering = {};
-    }
-    return;
-  }
-  const std::size_t members = replica->configuration().members.size();
-  if (members == 0 || !replica->configuration_is_committed()) {
-    return;
-  }
-  const auto question = [this, members](const std::atomic<bool>& stop) {
-    return find_better_cluster(others, identity.cluster, members, stop);
-  };
-  inquiry.ask(question, [this, members](const OtherCluster& better) {
-    if (!ending && gathers() && replica->configuration_is_committed() &&
-        replica->configuration().members.size() == members) {
-      go_back(better, "other nodes in -peers belong to that cluster");
-    }
-  });
-}
-
-std::optional<Refused> NodeProcess::State::refusal_of_founder(const Request& request) {
-  if (!is_write(request) && !is_promised<GetRequest>(request) &&
-      !is_promised<ListRequest>(request) && !is_promised<LeasesRequest>(request)) {
-    return std::nullopt;
-  }
-  if (way_back) {
-    return Refused{
-        ErrorCode::no_quorum,
-        "this node is rejoining cluster " + way_back->cluster.text + "; retry the request"};
-  }
-  const std::size_t members = replica->configuration().members.size();
-  if (gathers() && members > 0) {
-    return Refused{ErrorCode::no_quorum,
-                   "the cluster is waiting for a quorum: it has " + std::to_string(members) +
-                       " of the " + std::to_string(options.peers.size()) +
-                       " nodes in -peers and needs " + std::to_string(majority_of(options.peers)) +
-                       " voters to rule out that they already have a cluster; start the other "
-                       "nodes, or start this one without -peers"};
-  }
-  took_writes = took_writes || is_write(request);
-  return std::nullopt;
-}
-
-// Nobody was promised anything here. The others hear no more of this server at once: nobody may
-// join a cluster that is left.
-void NodeProcess::State::go_back(const OtherCluster& to, const std::string& why) {
-  log_warning(
-      "leaving an empty cluster to join another",
-      {{"cluster", identity.cluster.text}, {"other_cluster", to.cluster.text}, {"reason", why}});
-  way_back = to;
-  peers->close();
-  end(0);
 }
 
 }  // namespace graftd

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "cmd/node/bootstrap_machine.hpp"
 #include "cmd/node/options.hpp"
 #include "core/configuration.hpp"
 #include "core/host_port.hpp"
@@ -7,33 +8,24 @@
 #include "net/peers/network.hpp"
 #include "store/data_directory.hpp"
 
-#include <boost/asio/io_context.hpp>
-
 #include <atomic>
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 namespace graftd {
 
-// Who founds a cluster, and who only seems to be the first: a server that lost its disk is started
-// with the command line of its first start, and must not found a second cluster beside its own.
+// The blocking queries and the marker files that keep a node from bootstrapping a second cluster.
+// A member that lost its disk restarts with the same command line as a first node, so it has to
+// look for an existing cluster. open_store() uses these functions before the node runs, and
+// BootstrapDriver afterward. bootstrap_machine.hpp describes the states of a running node.
 
 // ---- whom others call ----
 
 // Members of other clusters that call this server: they dial the address of one that is away.
 // Blocks for as long as a call from the same network needs to come, and listens on the peers' port.
 std::vector<ForeignCall> await_calls(const NodeOptions& options);
-
-// Another cluster, and where it answers.
-struct OtherCluster {
-  ClusterId cluster;
-  std::vector<HostPort> endpoints;
-  std::size_t members = 0;  // 0: not known
-};
 
 // A call is a claim, and anybody can make it. These addresses of it answer as nodes of that
 // cluster.
@@ -90,30 +82,5 @@ std::optional<OtherCluster> find_better_cluster(const std::vector<HostPort>& oth
 // next start, which calls finish_leaving().
 void leave_cluster(DataDirectory& directory);
 void finish_leaving(DataDirectory& directory);
-
-// ---- questions ----
-
-// Asks other servers on a thread of its own, because that blocks; what it comes to is told on the
-// loop.
-class Inquiry {
- public:
-  using Question = std::function<std::optional<OtherCluster>(const std::atomic<bool>& stop)>;
-  using Told = std::function<void(const OtherCluster&)>;
-
-  explicit Inquiry(boost::asio::io_context& loop) : loop_(loop) {}
-
-  ~Inquiry();
-  Inquiry(const Inquiry&) = delete;
-  Inquiry& operator=(const Inquiry&) = delete;
-
-  // One question at a time: false, and nothing is asked, while there is another.
-  bool ask(Question question, Told told);
-
- private:
-  boost::asio::io_context& loop_;
-  std::thread asker_;
-  std::atomic<bool> stop_ = false;
-  bool asking_ = false;
-};
 
 }  // namespace graftd

@@ -50,6 +50,9 @@ class OpenRequests {
   RequestTimes times_;
 };
 
+// Submits a request that the node makes on its own behalf, such as a leadership transfer.
+using SubmitRequest = std::function<void(Request, Instant deadline, OpenRequests::Done)>;
+
 // What the HTTP side needs of the node.
 struct NodeHttpOutlets {
   std::function<Instant()> now;

@@ -7,7 +7,6 @@
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
 
-#include <boost/asio/post.hpp>
 #include <boost/json.hpp>
 
 #include <algorithm>
@@ -329,14 +328,7 @@ std::variant<Joined, JoinFailure> ask_to_join(const NodeOptions& options,
 }
 
 RemovalWatch::RemovalWatch(boost::asio::io_context& loop, Identity identity, Removed removed)
-    : loop_(loop), identity_(std::move(identity)), removed_(std::move(removed)) {}
-
-RemovalWatch::~RemovalWatch() {
-  stop_ = true;
-  if (asker_.joinable()) {
-    asker_.join();
-  }
-}
+    : identity_(std::move(identity)), removed_(std::move(removed)), query_(loop) {}
 
 void RemovalWatch::follow(const Configuration& contacts) {
   contacts_ = contacts;
@@ -354,7 +346,7 @@ void RemovalWatch::look(const StatusReport& status, bool settled) {
   // Also when its own removal is in its log and was never heard to be committed (catalogue M2).
   looks_without_leader_ = was_member_ && !heard ? looks_without_leader_ + 1 : 0;
   // Who heard it once asks again at the next look.
-  if (looks_without_leader_ >= (answers_ > 0 ? 1 : looks_before_asking) && !asking_) {
+  if (looks_without_leader_ >= (answers_ > 0 ? 1 : looks_before_asking) && !query_.running()) {
     looks_without_leader_ = 0;
     ask();
   }
@@ -365,26 +357,21 @@ void RemovalWatch::ask() {
   if (others.empty()) {
     return;
   }
-  if (asker_.joinable()) {
-    asker_.join();  // it has posted its answer
-  }
-  asking_ = true;
-  asker_ = std::thread([this, others = std::move(others)] {
-    auto found = find_cluster(others, Duration(0), stop_);
-    boost::asio::post(loop_, [this, found = std::move(found)] {
-      asking_ = false;
-      const auto* contact = std::get_if<ClusterContact>(&found);
-      if (contact != nullptr && contact->cluster == identity_.cluster &&
-          !contact->members.members.empty() && !names(contact->members, identity_)) {
-        if (++answers_ == answers_before_believing) {
-          tell(contact->members.contains(identity_.node)
-                   ? "the members report that another node now has its name"
-                   : "according to the other members");
-        }
-      } else {
-        answers_ = 0;
+  const auto query = [others = std::move(others)](const std::atomic<bool>& canceled) {
+    return find_cluster(others, Duration(0), canceled);
+  };
+  query_.start_if_idle(query, [this](const std::variant<ClusterContact, JoinFailure>& found) {
+    const auto* contact = std::get_if<ClusterContact>(&found);
+    if (contact != nullptr && contact->cluster == identity_.cluster &&
+        !contact->members.members.empty() && !names(contact->members, identity_)) {
+      if (++answers_ == answers_before_believing) {
+        tell(contact->members.contains(identity_.node)
+                 ? "the members report that another node now has its name"
+                 : "according to the other members");
       }
-    });
+    } else {
+      answers_ = 0;
+    }
   });
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "cmd/node/background_task.hpp"
 #include "cmd/node/options.hpp"
 #include "core/configuration.hpp"
 #include "core/host_port.hpp"
@@ -13,7 +14,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <thread>
 #include <variant>
 #include <vector>
 
@@ -79,7 +79,6 @@ class RemovalWatch {
   using Removed = std::function<void(const std::string& sentence)>;
 
   RemovalWatch(boost::asio::io_context& loop, Identity identity, Removed removed);
-  ~RemovalWatch();
   RemovalWatch(const RemovalWatch&) = delete;
   RemovalWatch& operator=(const RemovalWatch&) = delete;
 
@@ -93,17 +92,14 @@ class RemovalWatch {
   void ask();
   void tell(const std::string& how);
 
-  boost::asio::io_context& loop_;
   Identity identity_;
   Removed removed_;
   Configuration contacts_;  // the members in force and, until these are committed, those before
-  std::thread asker_;
-  std::atomic<bool> stop_ = false;
-  bool asking_ = false;
   bool was_member_ = false;
   bool told_ = false;
   int looks_without_leader_ = 0;
   int answers_ = 0;  // in a row, that it is no member
+  BackgroundTask query_;
 };
 
 }  // namespace graftd

@@ -232,10 +232,7 @@ void refuse_out_of_reach(const NodeOptions& options, const OpenedStore& opened) 
   }
 }
 
-std::function<void()> end_gathering_in(DataDirectory& directory) {
-  if (!directory.holds(gathering_mark)) {
-    return {};
-  }
+std::function<void()> quorum_marker_remover(DataDirectory& directory) {
   return [&directory] {
     try {
       directory.remove(gathering_mark);
@@ -322,10 +319,12 @@ OpenedStore open_store(const NodeOptions& options, DataDirectory& directory) {
     directory.remove(gathering_mark);  // whoever says so knows that there is no older cluster
   }
   OpenedStore opened = open_any(options, directory);
-  opened.end_gathering = end_gathering_in(directory);
-  opened.founder = directory.holds(founder_mark);
-  opened.founded = opened.founder && !had_other_members(opened.recovered);
-  opened.took_writes = has_taken_writes(opened.recovered);
+  const bool bootstrapped_here = directory.holds(founder_mark);
+  opened.bootstrap = {.awaiting_quorum = directory.holds(gathering_mark),
+                      .bootstrapped_here = bootstrapped_here,
+                      .had_other_members = bootstrapped_here && had_other_members(opened.recovered),
+                      .accepted_writes = has_taken_writes(opened.recovered)};
+  opened.remove_quorum_marker = quorum_marker_remover(directory);
   return opened;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "cmd/node/bootstrap_machine.hpp"
 #include "cmd/node/options.hpp"
 #include "core/configuration.hpp"
 #include "store/state/state.hpp"
@@ -30,12 +31,9 @@ struct OpenedStore {
   std::vector<HostPort> join;
   // It was never part of the cluster: to go on, it has to be taken in.
   bool must_join = false;
-  bool founder = false;  // of the cluster, now or earlier
-  bool founded = false;  // and has been its only member since
-  bool took_writes = false;
-  // While its cluster gathers (cmd/node/bootstrap.hpp): tells the directory that it does no more.
-  // Blocks, and may be called from any thread.
-  std::function<void()> end_gathering{};
+  BootstrapRecord bootstrap{};
+  // Deletes the marker file that makes the node await a quorum. Blocks; thread-safe.
+  std::function<void()> remove_quorum_marker{};
 };
 
 // What a start is called, at the earliest. A server may have been a member before, and the

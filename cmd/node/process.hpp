@@ -37,8 +37,8 @@ class NodeProcess {
   RunEnd run(const std::function<OpenedStore()>& open);
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  class Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace graftd

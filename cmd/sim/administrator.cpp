@@ -9,7 +9,7 @@ namespace {
 constexpr Duration patience = std::chrono::seconds(3);
 // A removal that nobody heard of the end of may still be on its way for that long.
 constexpr Duration removal_settles = std::chrono::seconds(12);
-// As cmd/node/lifecycle.cpp has it.
+// As cmd/node/shutdown.cpp has it.
 constexpr Duration drain_time = std::chrono::seconds(1);
 constexpr Duration before_retry = std::chrono::milliseconds(300);
 
@@ -281,7 +281,7 @@ void Administrator::transfer() {
   });
 }
 
-// What cmd/node/lifecycle.cpp does.
+// What cmd/node/shutdown.cpp does.
 void Administrator::stop_member(std::size_t number) {
   Node& node = *cluster_.nodes[number];
   if (!node.running() || node.paused() || has_told_to_end(number, node.life())) {

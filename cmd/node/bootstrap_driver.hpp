@@ -1,0 +1,77 @@
+#pragma once
+
+#include "cmd/node/background_task.hpp"
+#include "cmd/node/bootstrap_machine.hpp"
+#include "cmd/node/open_store.hpp"
+#include "cmd/node/options.hpp"
+#include "cmd/node/shutdown.hpp"
+#include "core/replica/replica.hpp"
+#include "net/peers/network.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace graftd {
+
+// Connects a BootstrapMachine to a running node: builds its inputs from the replica and executes
+// its actions. Once the node is shutting down, only requests still reach the machine.
+//
+// Use it only on the loop's thread. Everything that it holds by reference must outlive it.
+class BootstrapDriver {
+ public:
+  // Copies what it needs from `opened`.
+  BootstrapDriver(boost::asio::io_context& loop,
+                  const NodeOptions& options,
+                  const Identity& identity,
+                  const OpenedStore& opened,
+                  const Replica& replica,
+                  PeerNetwork& peers,
+                  NodeShutdown& shutdown);
+
+  // Returns the response to a request that must not reach the replica in the current state, or
+  // nullopt. While reads are rejected, a status request gets a report that includes the reason.
+  std::optional<Answer> intercept(const Request& request);
+
+  // Call it about once a second.
+  void on_tick(const StatusReport& status);
+  // Call it when a peer from another cluster dials this node.
+  void on_foreign_call(const ForeignCall& call);
+
+  void on_members_changed(std::size_t members) { machine_.on_members_changed(members); }
+
+  // Returns the cluster that the node must join after it has stopped, if any.
+  const std::optional<OtherCluster>& destination() const { return machine_.destination(); }
+
+ private:
+  using Action = BootstrapMachine::Action;
+
+  BootstrapMachine::View view() const;
+
+  // Runs the blocking `query` unless another one is running. Passes a cluster that it returns to
+  // `on_found`, unless the node is shutting down by then.
+  template <class Query, class OnFound>
+  void start_query(Query query, OnFound on_found);
+
+  void remove_quorum_marker();
+  void search_peers();
+  void verify_claim(const ForeignCall& call);
+  void verify_divergence(const StatusReport& status);
+  void log_leaving(const std::string& reason) const;
+  void leave();
+  void exit_with_conflict(const ForeignCall& call);
+
+  const NodeOptions& options_;
+  const Identity& identity_;
+  const Replica& replica_;
+  PeerNetwork& peers_;
+  NodeShutdown& shutdown_;
+  const std::function<void()> remove_marker_file_;
+  const std::vector<HostPort> other_peers_;  // Empty unless the node started awaiting a quorum.
+  BootstrapMachine machine_;
+  BackgroundTask task_;
+};
+
+}  // namespace graftd

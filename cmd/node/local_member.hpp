@@ -1,0 +1,75 @@
+#pragma once
+
+#include "cmd/node/background_task.hpp"
+#include "cmd/node/http.hpp"
+#include "cmd/node/membership.hpp"
+#include "cmd/node/options.hpp"
+#include "cmd/node/shutdown.hpp"
+#include "core/replica/replica.hpp"
+#include "net/peers/network.hpp"
+
+#include <variant>
+
+namespace graftd {
+
+// Maintains this node's membership in its cluster: joins the cluster, keeps the peer connections in
+// line with the configuration, announces a changed address, and stops the node when the cluster
+// rejects or removes it.
+//
+// Use it only on the loop's thread. Everything that it holds by reference must outlive it.
+class LocalMember {
+ public:
+  LocalMember(boost::asio::io_context& loop,
+              const NodeOptions& options,
+              const Identity& identity,
+              const Replica& replica,
+              PeerNetwork& peers,
+              NodeShutdown& shutdown,
+              SubmitRequest submit);
+
+  // Connects to `contacts`, the members that a joining node knows before it has a configuration.
+  // Call it once, before the other methods.
+  void connect(Configuration contacts);
+
+  // Joins through the addresses in `options.join`, if any, in the background. With `must_join`,
+  // the node is not a member yet and stops if it cannot become one.
+  void join(bool must_join);
+
+  void cancel_join() { join_task_.cancel(); }
+
+  // Applies the replica's configuration to the peer connections. Returns true if contacts() has
+  // changed. Does not allocate while the configuration is committed and unchanged.
+  bool refresh();
+
+  // Checks whether the node was removed. Call it about once a second.
+  void check_removal(const StatusReport& status);
+
+  // Announces the node's address if the configuration has another one. A node that runs on an old
+  // copy of its data directory learns that only from the log. Call it about once a second.
+  void check_address(const StatusReport& status);
+
+  // Returns the members that the node keeps peer connections to.
+  const Configuration& contacts() const { return contacts_; }
+
+  // Returns true if the cluster rejected this node before it ever was a member.
+  bool never_joined() const { return never_joined_; }
+
+ private:
+  void on_join_finished(const std::variant<Joined, JoinFailure>& result, bool must_join);
+  void announce_address();
+
+  boost::asio::io_context& loop_;
+  const NodeOptions& options_;
+  const Identity& identity_;
+  const Replica& replica_;
+  PeerNetwork& peers_;
+  NodeShutdown& shutdown_;
+  const SubmitRequest submit_;
+  Configuration contacts_;
+  Index announced_at_;  // The index of the configuration at the latest announcement.
+  bool never_joined_ = false;
+  RemovalWatch removal_watch_;
+  BackgroundTask join_task_;
+};
+
+}  // namespace graftd

@@ -1,0 +1,122 @@
+#pragma once
+
+// A node from the moment that its store is open. RunningNode owns the components and routes
+// callbacks between them; the decisions are made in the components:
+//
+//   Replica, ReplicaLoop   Raft and the key-value store, and the execution of their effects
+//   DiskThread             writes the log and monitors free disk space
+//   StateThread            writes the state machine to disk
+//   PeerNetwork            the connections to the other members
+//   BootstrapDriver        whether the node stays in this cluster and may serve clients
+//   LocalMember            joining, address changes and removal
+//   AuthFollower           passes the replicated auth state to the client port
+//   NodeStatistics         metrics and periodic samples
+//   NodeShutdown           the order in which the node stops
+
+#include "cmd/node/auth.hpp"
+#include "cmd/node/bootstrap_driver.hpp"
+#include "cmd/node/clock.hpp"
+#include "cmd/node/disk_threads.hpp"
+#include "cmd/node/http.hpp"
+#include "cmd/node/local_member.hpp"
+#include "cmd/node/process.hpp"
+#include "cmd/node/shutdown.hpp"
+#include "cmd/node/stats.hpp"
+#include "cmd/nodelog/operator_log.hpp"
+#include "cmd/nodelog/sd_notify.hpp"
+#include "core/replica/replica_loop.hpp"
+#include "net/lazy_timer.hpp"
+#include "net/peers/network.hpp"
+#include "net/sinks/stream.hpp"
+#include "store/heap_reservation.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <atomic>
+#include <string>
+#include <utility>
+
+namespace graftd {
+
+// The values that the loop's thread publishes to the HTTP threads.
+struct NodeLiveness {
+  std::atomic<Instant> last_tick = instant_now();  // Updated about once a second.
+  std::atomic<LeaderContact> leader_contact = LeaderContact::absent;
+};
+
+// Use it only on the loop's thread. The loop must not run again after this object is destroyed.
+class RunningNode {
+ public:
+  // Opens the peer port and starts the node, which then runs until it stops `loop`. Throws if the
+  // port cannot be opened. All references except `options` must outlive this object.
+  RunningNode(const NodeOptions& options,
+              OpenedStore opened,
+              boost::asio::io_context& loop,
+              NodeFront& front,
+              OpenRequests& requests,
+              NodeLiveness& liveness,
+              GrowingHeap& heap);
+  RunningNode(const RunningNode&) = delete;
+  RunningNode& operator=(const RunningNode&) = delete;
+
+  // Passes a request to the replica. If bootstrap rejects it, `done` runs before this returns.
+  void submit(Request&& request, Instant deadline, AskedBy&& origin, OpenRequests::Done&& done);
+
+  // Adds an event to the node's event stream.
+  void emit(EventBody event) { replica_loop_.take(Report{std::move(event)}); }
+
+  HttpResponse metrics() const { return statistics_.metrics(); }
+
+  // Executes a request to /chaos.
+  HttpResponse chaos(const HttpRequest& request);
+
+  // Returns why the node stopped. Call it after the loop has returned.
+  RunEnd result() const;
+
+ private:
+  void start(OpenedStore& opened);
+  DiskThread::Work disk_work();
+  ReplicaOutlets replica_outlets();
+  PeerCallbacks peer_callbacks();
+  SubmitRequest internal_submit();
+
+  void write_log(Write&& write);
+  void on_link(const NodeId& peer, PeerLinkState link, const std::string& reason);
+  void on_tick();
+  void on_signal();
+  void refresh_members();
+  void refresh_leader_contact();
+
+  boost::asio::io_context& loop_;
+  NodeFront& front_;
+  OpenRequests& requests_;
+  NodeLiveness& liveness_;
+  GrowingHeap& heap_;
+
+  // A member may use those above it, and is destroyed before them. The signal set comes first so
+  // that a signal does not kill the process while the threads below are being joined.
+  boost::asio::signal_set signals_{loop_};
+  boost::asio::steady_timer tick_timer_{loop_};
+  Alarm replica_alarm_{loop_, [this] { replica_loop_.tick(); }};
+  ServiceManager service_{process_environment};
+  StallDetector stall_detector_;
+  const NodeOptions options_;
+  LogStore log_store_;
+  const Identity identity_;
+  EventStream events_;
+  PeerNetwork peers_;
+  Replica replica_;
+  News operator_log_;
+  NodeStatistics statistics_;
+  AuthFollower auth_;
+  ReplicaLoop replica_loop_;
+  NodeShutdown shutdown_;
+  BootstrapDriver bootstrap_;
+  StateThread state_thread_;
+  DiskThread disk_thread_;
+  LocalMember member_;
+};
+
+}  // namespace graftd

@@ -1,0 +1,65 @@
+#pragma once
+
+#include "cmd/node/http.hpp"
+#include "cmd/nodelog/operator_log.hpp"
+#include "cmd/nodelog/sd_notify.hpp"
+#include "core/replica/replica_loop.hpp"
+#include "net/peers/network.hpp"
+#include "net/sinks/stream.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <cstdint>
+
+namespace graftd {
+
+// Stops a running node in order: lets the requests in progress finish, emits the last events,
+// closes the peer connections and stops the event loop. Each wait is limited to one second.
+//
+// The first stop decides the exit code; later calls do nothing. Use it only on the loop's thread.
+class NodeShutdown {
+ public:
+  // The components to stop. They must outlive this object.
+  struct Components {
+    boost::asio::io_context& loop;
+    NodeFront& front;
+    ReplicaLoop& replica_loop;
+    PeerNetwork& peers;
+    EventStream& events;
+    News& operator_log;
+    ServiceManager& service;
+  };
+
+  NodeShutdown(Components node, SubmitRequest submit, Duration election_timeout);
+
+  // Stops with exit code 0. A leader first transfers its leadership, so that the other members
+  // need not wait for an election timeout (thesis §3.10).
+  void stop_gracefully();
+
+  void stop(int exit_code);
+
+  // Stops a node that will run again in this process. Neither the service manager nor the log
+  // reports a stop.
+  void stop_for_restart();
+
+  // Returns true once the node has begun to stop. A leadership transfer does not count.
+  bool in_progress() const { return state_ != State::running; }
+
+  int exit_code() const { return exit_code_; }
+
+ private:
+  enum class State : std::uint8_t { running, exiting, restarting };
+
+  void drain();
+  void finish();
+
+  const Components node_;
+  const SubmitRequest submit_;
+  const Duration transfer_timeout_;
+  boost::asio::steady_timer write_timer_;
+  State state_ = State::running;
+  int exit_code_ = 0;
+};
+
+}  // namespace graftd

@@ -1,0 +1,82 @@
+#pragma once
+
+#include "cmd/node/http.hpp"
+#include "cmd/node/options.hpp"
+#include "cmd/nodelog/operator_log.hpp"
+#include "core/event/event.hpp"
+#include "core/replica/replica.hpp"
+#include "net/histogram.hpp"
+#include "net/metrics/process.hpp"
+#include "net/peers/network.hpp"
+#include "net/sinks/stream.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace graftd {
+
+// Collects the statistics of a running node for the event stream, the operator log and
+// GET /metrics. Use it only on the loop's thread.
+class NodeStatistics {
+ public:
+  // The time between two calls of sample().
+  static constexpr Duration interval = std::chrono::seconds(1);
+
+  // The components that keep their own counters. They must outlive this object.
+  struct Sources {
+    const NodeOptions& options;
+    const Replica& replica;
+    const PeerNetwork& peers;
+    const NodeFront& front;
+    const OpenRequests& requests;
+    const EventStream& events;
+  };
+
+  explicit NodeStatistics(Sources sources) : sources_(sources) {}
+
+  void on_log_write_started(Instant now) { writing_since_ = now; }
+
+  void on_log_write_finished(Duration took);
+
+  void on_message_dropped(const std::string& reason) { ++dropped_messages_[reason]; }
+
+  // Returns the resource usage since the previous call, and starts a new interval.
+  event::NodeStat sample();
+
+  // Returns the input of the operator log's periodic check. The result refers to `status`.
+  News::Look health(const StatusReport& status, Instant now) const;
+
+  // Returns the response to GET /metrics.
+  HttpResponse metrics() const;
+
+ private:
+  const Sources sources_;
+  std::optional<Instant> writing_since_;  // The start of the log write in progress.
+  Histogram write_latencies_;
+  std::map<std::string, std::uint64_t> dropped_messages_;  // By reason; there are only a few.
+  ProcessMetrics process_;
+  Duration slowest_write_{};  // In the current interval.
+  Duration cpu_time_{};       // At the start of the current interval.
+};
+
+// Detects that the process did not run for a second or more, for example because it was stopped
+// or starved of CPU. The sign is a tick that is long overdue.
+class StallDetector {
+ public:
+  void on_tick_scheduled(Instant due) { tick_due_ = due; }
+
+  // Call it whenever the replica runs. Returns the time since the previous call if the process
+  // stalled in between, at most once per scheduled tick.
+  std::optional<Duration> on_activity(Instant now);
+
+  Instant last_activity() const { return last_activity_; }
+
+ private:
+  Instant last_activity_;
+  Instant tick_due_ = Instant::max();
+};
+
+}  // namespace graftd
