@@ -27,7 +27,7 @@ def text(value):
 
 def greeting(cluster, to, book=(), sender="joker", directory="0"):
     """The first frame on a link; `book` has ids, starts, and addresses for peers and for HTTP."""
-    payload = b"graftd peer " + bytes([6]) + text(cluster) + text(sender)
+    payload = b"graftd peer " + bytes([7]) + text(cluster) + text(sender)
     payload += int(directory, 16).to_bytes(8, "little")
     payload += number(time.time_ns() // 1000) + text(to) + number(0) + number(0) + number(len(book))
     for name, start, raft, http in book:
