@@ -1,4 +1,4 @@
-"""Backups of a store that is written to, and clusters that are made out of them."""
+"""Tests backups of a running cluster and restoring a new cluster from a backup."""
 
 import json
 import os
@@ -14,21 +14,24 @@ class Backups(unittest.TestCase):
         self.cluster = Cluster(3)
         self.addCleanup(self.cluster.__exit__, None, None, None)
         self.cluster.start()
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.file = os.path.join(folder.name, "store.backup")
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.file = os.path.join(directory.name, "store.backup")
 
-    def restored(self):
-        """A node of the new cluster, which is a member of `cluster` for the test alone."""
+    def start_restored_node(self):
+        """Restores the backup into a new one-node cluster and returns its node.
+
+        The node is added to self.cluster only so that it is stopped after the test.
+        """
         node = Node(self.cluster, 7)
-        made = run_graftd("restore", "-id", node.id, self.file, node.directory)
-        self.assertEqual(made.returncode, 0, made.stderr)
+        result = run_graftd("restore", "-id", node.id, self.file, node.directory)
+        self.assertEqual(result.returncode, 0, result.stderr)
         self.cluster.nodes.append(node)
         node.start()
-        wait_until("it leads", node.is_leader)
+        wait_until("leadership of the restored node", node.is_leader)
         return node
 
-    def test_it_has_all_keys_of_one_moment_while_others_write(self):
+    def test_a_backup_taken_under_load_matches_the_store_at_its_revision(self):
         for first in range(0, 3000, 1000):
             pairs = {f"k{number:05}": "old" for number in range(first, first + 1000)}
             self.cluster.nodes[0].request("POST", "/key", json.dumps(pairs))
@@ -42,64 +45,65 @@ class Backups(unittest.TestCase):
         self.assertEqual(saved.returncode, 0, saved.stderr)
         load.wait(20)
         revision = json.loads(saved.stdout)["revision"]
-        then = self.cluster.client("-o", "json", "get", "-prefix", "-revision", str(revision), "")
-        node = self.restored()
-        self.assertEqual(node.client("-o", "json", "get", "-prefix", "").stdout, then.stdout)
-        self.assertGreater(then.stdout.count(b"\n"), 3001)
+        expected = self.cluster.client("-o", "json", "get", "-prefix", "-revision", str(revision), "")
+        node = self.start_restored_node()
+        self.assertEqual(node.client("-o", "json", "get", "-prefix", "").stdout, expected.stdout)
+        self.assertGreater(expected.stdout.count(b"\n"), 3001)
         self.assertGreater(node.status()["revision"], revision)
         self.assertEqual(len(node.request("GET", "/v1/leases").json()["leases"]), 1)
 
-    def test_that_of_a_follower_has_what_was_just_written_and_needs_no_leader(self):
+    def test_a_backup_from_a_follower_has_the_latest_write_and_needs_no_leader(self):
         leader = self.cluster.wait_leader()
         follower, other = (node for node in self.cluster.nodes if node is not leader)
         for number in range(20):
-            mark = f"mark-{number:02}".encode()
-            self.assertEqual(follower.request("PUT", "/v1/kv/k", mark).status, 200)
-            self.assertIn(mark, follower.request("GET", "/v1/snapshot").body)
+            marker = f"mark-{number:02}".encode()
+            self.assertEqual(follower.request("PUT", "/v1/kv/k", marker).status, 200)
+            self.assertIn(marker, follower.request("GET", "/v1/snapshot").body)
         leader.kill()
         other.kill()
-        self.assertIn(mark, follower.request("GET", "/v1/snapshot").body)
+        self.assertIn(marker, follower.request("GET", "/v1/snapshot").body)
 
-    def test_the_new_cluster_is_another_one_and_takes_members(self):
+    def test_a_restored_cluster_has_a_new_id_and_accepts_members(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
-        node = self.restored()
+        node = self.start_restored_node()
         self.assertNotEqual(node.status()["cluster"], self.cluster.nodes[0].status()["cluster"])
-        another = Node(self.cluster, 8)
-        self.cluster.nodes.append(another)
-        another.start("-join", f"127.0.0.1:{node.http_port}")
-        wait_until("the state there", lambda: another.status() and
-                   another.get("a", "local").body == b'{"a":"1"}')
+        joiner = Node(self.cluster, 8)
+        self.cluster.nodes.append(joiner)
+        joiner.start("-join", f"127.0.0.1:{node.http_port}")
+        wait_until("replication to the joiner", lambda: joiner.status() and
+                   joiner.get("a", "local").body == b'{"a":"1"}')
         node.terminate()
         node.start()
-        wait_until("it is there again", lambda: node.status() and
+        wait_until("the restart of the restored node", lambda: node.status() and
                    node.get("a", "local").body == b'{"a":"1"}')
 
-    def test_a_first_node_that_knows_peers_says_where_it_is_and_keeps_nobody_out(self):
+    def test_a_restored_node_with_peers_updates_its_address_and_accepts_joins(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
         first, second = Node(self.cluster, 7), Node(self.cluster, 8)
         self.cluster.nodes += [first, second]
         peers = ("-peers", f"127.0.0.1:{second.http_port},127.0.0.1:{first.http_port}")
-        made = run_graftd("restore", "-id", first.id, "-raddr", f"127.0.0.1:{second.raft_port}",
-                          "-o", "json", self.file, first.directory)
-        self.assertEqual(made.returncode, 0, made.stderr)
-        self.assertEqual(json.loads(made.stdout)["keys"], 1)
+        result = run_graftd("restore", "-id", first.id, "-raddr", f"127.0.0.1:{second.raft_port}",
+                            "-o", "json", self.file, first.directory)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertEqual(json.loads(result.stdout)["keys"], 1)
         first.start(*peers)
-        wait_until("it leads", first.is_leader)
+        wait_until("leadership of the restored node", first.is_leader)
         second.start(*peers)
-        wait_until("both vote", lambda: second.status() and second.status()["voter"])
-        told = second.request("GET", "/v1/members?level=local").json()["members"]
-        self.assertEqual({one["id"]: one["raft_address"] for one in told},
-                         {one.id: f"127.0.0.1:{one.raft_port}" for one in (first, second)})
+        wait_until("promotion of the second node", lambda: second.status() and second.status()["voter"])
+        members = second.request("GET", "/v1/members?level=local").json()["members"]
+        self.assertEqual({member["id"]: member["raft_address"] for member in members},
+                         {node.id: f"127.0.0.1:{node.raft_port}" for node in (first, second)})
 
-    def test_a_restore_that_was_interrupted_is_no_store_and_can_begin_again(self):
+    def test_an_interrupted_restore_is_rejected_at_startup_and_can_be_repeated(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
         with open(self.file, "rb") as file:
             backup = file.read()
         node = Node(self.cluster, 7)
-        # It reads the file twice: to judge it, and to take it. The second time nothing comes.
+        # restore reads the file twice, first to verify and then to import it. The pipe supplies the data
+        # only once, so the import blocks.
         pipe = self.file + ".pipe"
         os.mkfifo(pipe)
         restoring = subprocess.Popen([graftd(), "restore", "-id", node.id, pipe, node.directory],
@@ -109,24 +113,24 @@ class Backups(unittest.TestCase):
         wait_until("the new store", lambda: os.path.exists(node.directory + "/identity"))
         restoring.kill()
         restoring.wait()
-        refused = run_graftd(*node.command()[1:])
-        self.assertEqual(refused.returncode, 1)
-        self.assertIn(b"contains a partial restore", refused.stderr)
-        self.assertEqual(self.restored().get("a").body, b'{"a":"1"}')
+        rejected = run_graftd(*node.command()[1:])
+        self.assertEqual(rejected.returncode, 1)
+        self.assertIn(b"contains a partial restore", rejected.stderr)
+        self.assertEqual(self.start_restored_node().get("a").body, b'{"a":"1"}')
 
-    def test_a_damaged_or_foreign_file_is_refused_and_nothing_is_written(self):
+    def test_a_truncated_backup_or_a_directory_in_use_is_rejected(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
         with open(self.file, "r+b") as file:
             file.truncate(os.path.getsize(self.file) - 1)
         self.assertEqual(self.cluster.client("snapshot", "inspect", self.file).returncode, 1)
-        place = self.file + ".new"
-        refused = run_graftd("restore", "-id", "a", self.file, place)
-        self.assertEqual(refused.returncode, 1)
-        self.assertIn(b"the backup is truncated; nothing was written", refused.stderr)
-        self.assertFalse(os.path.exists(place))
-        taken = run_graftd("restore", "-id", "a", self.file, self.cluster.nodes[0].directory)
-        self.assertEqual(taken.returncode, 1)
+        target = self.file + ".new"
+        rejected = run_graftd("restore", "-id", "a", self.file, target)
+        self.assertEqual(rejected.returncode, 1)
+        self.assertIn(b"the backup is truncated; nothing was written", rejected.stderr)
+        self.assertFalse(os.path.exists(target))
+        in_use = run_graftd("restore", "-id", "a", self.file, self.cluster.nodes[0].directory)
+        self.assertEqual(in_use.returncode, 1)
 
 
 if __name__ == "__main__":

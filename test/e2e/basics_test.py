@@ -1,3 +1,5 @@
+"""Tests basic reads and writes, joining a cluster, and the main client subcommands."""
+
 import json
 import subprocess
 import unittest
@@ -6,7 +8,7 @@ from harness import Cluster, run_client, wait_until
 
 
 class Basics(unittest.TestCase):
-    def test_one_node_founds_a_cluster_and_keeps_what_it_was_told(self):
+    def test_a_single_node_bootstraps_a_cluster_and_persists_writes(self):
         with Cluster(1) as cluster:
             node = cluster.start().nodes[0]
             self.assertEqual(node.put("user", "kj").status, 200)
@@ -16,7 +18,7 @@ class Basics(unittest.TestCase):
             cluster.wait_leader()
             self.assertEqual(node.get("user").json(), {"user": "kj"})
 
-    def test_the_curl_lines_of_the_seed_work_on_any_nodes(self):
+    def test_the_curl_commands_of_the_original_demo_work_on_any_node(self):
         with Cluster(3) as cluster:
             cluster.start()
             for writer in cluster.nodes:
@@ -28,7 +30,7 @@ class Basics(unittest.TestCase):
                     got = curl(f"http://127.0.0.1:{reader.http_port}/key/user")
                     self.assertEqual(got, body)
 
-    def test_several_pairs_are_one_write_and_nothing_is_written_by_a_wrong_one(self):
+    def test_several_pairs_are_written_atomically_and_an_invalid_body_writes_nothing(self):
         with Cluster(3) as cluster:
             node = cluster.start().nodes[1]
             written = node.request("POST", "/key", '{"a":"1","b":"2"}')
@@ -38,12 +40,12 @@ class Basics(unittest.TestCase):
                 self.assertEqual(read.headers["X-Graftd-Revision"],
                                  written.headers["X-Graftd-Revision"])
             for body in ('{"c":1}', '{"c":"1","d":null}', "[]", "", "{", '"x"'):
-                refused = node.request("POST", "/key", body)
-                self.assertEqual((refused.status, refused.error_code), (400, "bad_request"), body)
+                rejected = node.request("POST", "/key", body)
+                self.assertEqual((rejected.status, rejected.error_code), (400, "bad_request"), body)
             self.assertEqual(node.get("c").status, 404)
             self.assertEqual(node.get("b").json(), {"b": "2"})
 
-    def test_delete_is_the_same_whether_the_key_was_there(self):
+    def test_delete_succeeds_whether_or_not_the_key_exists(self):
         with Cluster(3) as cluster:
             cluster.start()
             first, second, third = cluster.nodes
@@ -52,7 +54,7 @@ class Basics(unittest.TestCase):
             self.assertEqual(third.get("gone").status, 404)
             self.assertEqual(third.request("DELETE", "/key/gone").status, 200)
 
-    def test_all_nodes_restart_and_nothing_is_forgotten(self):
+    def test_writes_survive_a_restart_of_all_nodes(self):
         with Cluster(3) as cluster:
             cluster.start()
             for i in range(20):
@@ -65,7 +67,7 @@ class Basics(unittest.TestCase):
             for i in range(20):
                 self.assertEqual(cluster.nodes[(i + 1) % 3].get(f"k{i}").json(), {f"k{i}": str(i)})
 
-    def test_any_bytes_are_a_value(self):
+    def test_a_value_can_contain_arbitrary_bytes(self):
         with Cluster(3) as cluster:
             cluster.start()
             value = bytes(range(256)) * 40
@@ -73,7 +75,7 @@ class Basics(unittest.TestCase):
             read = cluster.client("-o", "raw", "get", "a/b c")
             self.assertEqual((read.returncode, read.stdout), (0, value))
 
-    def test_a_minority_neither_writes_nor_reads_but_local(self):
+    def test_a_minority_serves_only_local_reads(self):
         with Cluster(3) as cluster:
             cluster.start()
             cluster.nodes[0].put("user", "kj")
@@ -109,7 +111,7 @@ class Join(unittest.TestCase):
             second.start("-join", f"127.0.0.1:1,127.0.0.1:{first.http_port}")
             cluster.wait_voters(2)
 
-    def test_M16_a_wiped_directory_comes_back_as_a_voter(self):
+    def test_M16_a_node_with_a_wiped_directory_rejoins_as_a_voter(self):
         with Cluster(3) as cluster:
             cluster.start()
             cluster.nodes[0].put("user", "kj")
@@ -119,12 +121,12 @@ class Join(unittest.TestCase):
             subprocess.run(["rm", "-rf", victim.directory], check=True)
             victim.start("-join", f"127.0.0.1:{leader.http_port}")
 
-            def votes_with_its_new_directory():
+            def is_voter_with_new_storage_id():
                 status = victim.status()
                 return status and any(
                     member["id"] == victim.id and member["role"] == "voter" and
                     member["storage_id"] == status["storage_id"] for member in cluster.members())
-            wait_until("the wiped node as a voter", votes_with_its_new_directory)
+            wait_until("the wiped node as a voter", is_voter_with_new_storage_id)
             cluster.wait_caught_up()
             self.assertEqual(victim.get("user", level="local").json(), {"user": "kj"})
             self.assertEqual(victim.put("after", "1").status, 200)
@@ -133,9 +135,9 @@ class Join(unittest.TestCase):
         with Cluster(3) as cluster:
             cluster.start()
             body = json.dumps({"id": "ghost", "addr": "127.0.0.1:1"})
-            answer = cluster.nodes[0].request("POST", "/join?timeout=500ms", body)
-            self.assertEqual(answer.status, 504, answer.body)
-            self.assertIn("server ghost is now a member", answer.json()["error"]["message"])
+            response = cluster.nodes[0].request("POST", "/join?timeout=500ms", body)
+            self.assertEqual(response.status, 504, response.body)
+            self.assertIn("server ghost is now a member", response.json()["error"]["message"])
             voters = [m["id"] for m in cluster.members() if m["role"] == "voter"]
             self.assertEqual(sorted(voters), ["node0", "node1", "node2"])
             self.assertEqual(cluster.nodes[1].put("still", "there").status, 200)
@@ -158,7 +160,7 @@ class Client(unittest.TestCase):
             members = cluster.client("members").stdout.decode()
             self.assertEqual(members.count("voter"), 3, members)
 
-    def test_leadership_moves_where_it_is_told(self):
+    def test_leadership_is_transferred_to_the_requested_node(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
@@ -180,7 +182,7 @@ class Client(unittest.TestCase):
                              sorted(node.id for node in cluster.nodes if node is not target))
             self.assertEqual(leader.put("after", "1").status, 200)
 
-    def test_the_client_goes_on_to_a_node_that_lives(self):
+    def test_the_client_fails_over_to_a_running_node(self):
         with Cluster(3) as cluster:
             cluster.start()
             cluster.nodes[0].kill()

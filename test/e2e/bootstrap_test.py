@@ -1,4 +1,4 @@
-"""Other clusters at an address that was ours, calls of strangers, and who founds a cluster."""
+"""Tests cluster bootstrap, stale join addresses and peer handshakes from non-members."""
 
 import contextlib
 import os
@@ -13,7 +13,7 @@ from harness import Cluster, run_graftd, wait_until
 from identity_test import http_addresses
 
 
-def number(value):
+def encode_varint(value):
     encoded = b""
     while value >= 0x80:
         encoded += bytes([value & 0x7F | 0x80])
@@ -21,26 +21,32 @@ def number(value):
     return encoded + bytes([value])
 
 
-def text(value):
-    return number(len(value)) + value.encode()
+def encode_string(value):
+    return encode_varint(len(value)) + value.encode()
 
 
-def greeting(cluster, to, book=(), sender="joker", directory="0"):
-    """The first frame on a link; `book` has ids, starts, and addresses for peers and for HTTP."""
-    payload = b"graftd peer " + bytes([7]) + text(cluster) + text(sender)
-    payload += int(directory, 16).to_bytes(8, "little")
-    payload += number(time.time_ns() // 1000) + text(to) + number(0) + number(0) + number(len(book))
-    for name, start, raft, http in book:
-        payload += text(name) + number(0) + number(start) + text(raft) + text(http)
-    head = len(payload).to_bytes(4, "little") + zlib.crc32(payload).to_bytes(4, "little")
-    return head + zlib.crc32(head).to_bytes(4, "little") + payload
+def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id="0"):
+    """Returns the handshake frame that opens a peer connection.
+
+    `address_book` contains tuples of (node ID, incarnation, peer address, HTTP address). `storage_id` is
+    hexadecimal.
+    """
+    payload = b"graftd peer " + bytes([7]) + encode_string(cluster) + encode_string(sender)
+    payload += int(storage_id, 16).to_bytes(8, "little")
+    payload += encode_varint(time.time_ns() // 1000) + encode_string(recipient)
+    payload += encode_varint(0) + encode_varint(0) + encode_varint(len(address_book))
+    for name, incarnation, raft, http in address_book:
+        payload += encode_string(name) + encode_varint(0) + encode_varint(incarnation)
+        payload += encode_string(raft) + encode_string(http)
+    header = len(payload).to_bytes(4, "little") + zlib.crc32(payload).to_bytes(4, "little")
+    return header + zlib.crc32(header).to_bytes(4, "little") + payload
 
 
-def greet(node, frame):
-    """True once the node has answered."""
-    with socket.create_connection(("127.0.0.1", node.raft_port), 5) as link:
-        link.sendall(frame)
-        return bool(link.recv(4096))
+def send_handshake(node, frame):
+    """Sends `frame` to the node's peer port and returns true if the node responds."""
+    with socket.create_connection(("127.0.0.1", node.raft_port), 5) as connection:
+        connection.sendall(frame)
+        return bool(connection.recv(4096))
 
 
 def is_ready(node, path="/readyz"):
@@ -50,9 +56,10 @@ def is_ready(node, path="/readyz"):
         return False
 
 
-def call_of_a_stranger(node):
-    book = [("joker", 1, "127.0.0.1:1", "127.0.0.1:1")]
-    return greeting("01AAAAAAAAAAAAAAAAAAAAAAAA", node.id, book)
+def non_member_hello(node):
+    """Returns a handshake frame from an unknown node of another cluster."""
+    address_book = [("joker", 1, "127.0.0.1:1", "127.0.0.1:1")]
+    return hello_frame("01AAAAAAAAAAAAAAAAAAAAAAAA", node.id, address_book)
 
 
 class OtherClusters(unittest.TestCase):
@@ -68,172 +75,174 @@ class OtherClusters(unittest.TestCase):
                 node.start("-join", join)
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
             first = cluster.nodes[0]
-            wait_until("told", lambda: "where it stays" in first.stderr())
+            wait_until("the warning about the other cluster", lambda: "where it stays" in first.stderr())
             self.assertEqual(len(cluster.alive()), 3)
             self.assertEqual(first.stderr().count("where it stays"), 1)
             self.assertEqual(len(other.members()), 1)
 
 
-class Strangers(unittest.TestCase):
-    def test_M23_a_call_ends_no_founder_whether_it_starts_or_runs(self):
+class NonMembers(unittest.TestCase):
+    def test_M23_a_non_member_handshake_does_not_stop_a_starting_or_running_bootstrap_node(self):
         with Cluster(1) as cluster:
             node = cluster.nodes[0]
-            over = threading.Event()
+            stopped = threading.Event()
 
-            def call():
-                while not over.is_set():
+            def send_handshakes():
+                while not stopped.is_set():
                     with contextlib.suppress(OSError):
-                        greet(node, call_of_a_stranger(node))
+                        send_handshake(node, non_member_hello(node))
                     time.sleep(0.01)
 
-            caller = threading.Thread(target=call)
-            caller.start()
+            sender = threading.Thread(target=send_handshakes)
+            sender.start()
             try:
                 node.start()
                 cluster.wait_leader()
                 self.assertEqual(node.put("a", "1").status, 200)
             finally:
-                over.set()
-                caller.join()
+                stopped.set()
+                sender.join()
             node.terminate()
             node.start()
             cluster.wait_leader()
-            self.assertTrue(greet(node, call_of_a_stranger(node)))
+            self.assertTrue(send_handshake(node, non_member_hello(node)))
             self.assertEqual(node.get("a").json(), {"a": "1"})
-            wait_until("told", lambda: "and both keep running" in node.stderr())
+            wait_until("the warning about the other cluster", lambda: "and both keep running" in node.stderr())
             self.assertNotIn("delete", node.stderr())
 
-    def test_what_a_stranger_says_of_addresses_breaks_no_link(self):
-        with Cluster(3) as cluster, socket.create_server(("127.0.0.1", 0)) as nobody:
+    def test_addresses_from_a_non_member_do_not_redirect_peer_connections(self):
+        with Cluster(3) as cluster, socket.create_server(("127.0.0.1", 0)) as decoy:
             cluster.start()
             leader = cluster.wait_leader()
             before = leader.status()
-            where = f"127.0.0.1:{nobody.getsockname()[1]}"
-            for start in (time.time_ns() // 1000 + 10**9, 2**64 - 1):
-                book = [(node.id, start, where, where) for node in cluster.nodes]
+            address = f"127.0.0.1:{decoy.getsockname()[1]}"
+            for incarnation in (time.time_ns() // 1000 + 10**9, 2**64 - 1):
+                address_book = [(node.id, incarnation, address, address) for node in cluster.nodes]
                 for node in cluster.nodes:
-                    self.assertTrue(greet(node, greeting(before["cluster"], node.id, book)))
-            nobody.settimeout(1.5)
+                    self.assertTrue(send_handshake(node, hello_frame(before["cluster"], node.id, address_book)))
+            decoy.settimeout(1.5)
             with self.assertRaises(TimeoutError):
-                nobody.accept()
+                decoy.accept()
             self.assertEqual(leader.put("a", "1").status, 200)
             self.assertEqual(leader.status()["term"], before["term"])
 
-    def test_a_call_in_the_name_of_a_member_does_not_end_it(self):
+    def test_a_handshake_that_impersonates_a_member_does_not_stop_that_member(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
-            own = leader.status()["cluster"]
+            cluster_id = leader.status()["cluster"]
             for member in cluster.members():
                 if member["id"] == leader.id:
                     continue
                 victim = next(node for node in cluster.nodes if node.id == member["id"])
-                call = greeting(own, leader.id, sender=victim.id, directory=member["storage_id"])
-                with socket.create_connection(("127.0.0.1", leader.raft_port), 5) as link:
-                    link.sendall(call)
-                    self.assertTrue(link.recv(4096))
-                    wait_until("refused", lambda: "this process is superseded" in victim.stderr())
-                wait_until("linked again", lambda: any(
+                hello = hello_frame(cluster_id, leader.id, sender=victim.id, storage_id=member["storage_id"])
+                with socket.create_connection(("127.0.0.1", leader.raft_port), 5) as connection:
+                    connection.sendall(hello)
+                    self.assertTrue(connection.recv(4096))
+                    wait_until("rejection of the member", lambda: "this process is superseded" in victim.stderr())
+                wait_until("reconnection of the member", lambda: any(
                     one["id"] == victim.id and one["reachable"] for one in cluster.members()))
                 self.assertEqual(victim.put("still", victim.id).status, 200)
             self.assertEqual(len(cluster.alive()), 3)
 
 
-class Alone(unittest.TestCase):
-    """A founder that lost its disk, and is started as the first time before the others are."""
+class WipedBootstrapNode(unittest.TestCase):
+    """The bootstrap node loses its disk and restarts with its original flags before the other nodes do."""
 
-    def test_M22_it_goes_back_by_itself_if_it_took_no_writes(self):
+    def test_M22_the_node_rejoins_the_old_cluster_if_it_accepted_no_writes(self):
         for restarts in range(2):
             with self.subTest(restarts=restarts), Cluster(3) as cluster:
-                old = self.lose_founder(cluster)
-                founder, *others = cluster.nodes
+                old = self.wipe_bootstrap_node(cluster)
+                bootstrap_node, *others = cluster.nodes
                 for _ in range(restarts):
-                    founder.terminate()
-                    founder.start()
-                    wait_until("ready again", lambda: is_ready(founder))
+                    bootstrap_node.terminate()
+                    bootstrap_node.start()
+                    wait_until("ready again", lambda: is_ready(bootstrap_node))
                 for node in others:
                     node.start()
-                wait_until("back", lambda: (founder.status() or {}).get("cluster") == old)
+                wait_until("the return to the old cluster",
+                           lambda: (bootstrap_node.status() or {}).get("cluster") == old)
                 cluster.wait_voters(3)
-                self.assertEqual(founder.get("a").json(), {"a": "1"})
+                self.assertEqual(bootstrap_node.get("a").json(), {"a": "1"})
                 self.assertEqual(len(cluster.alive()), 3)
 
-    def test_M22_it_keeps_the_writes_that_it_took_and_ends_until_somebody_decides(self):
+    def test_M22_a_node_that_accepted_writes_keeps_them_and_exits_until_forced(self):
         with Cluster(3) as cluster:
-            self.lose_founder(cluster)
-            founder, *others = cluster.nodes
-            self.assertEqual(founder.put("mine", "1").status, 200)
+            self.wipe_bootstrap_node(cluster)
+            bootstrap_node, *others = cluster.nodes
+            self.assertEqual(bootstrap_node.put("mine", "1").status, 200)
             for node in others:
                 node.start()
             for _ in range(2):
-                self.assertEqual(founder.process.wait(15), 4)
-                self.assertIn("the new cluster has accepted writes", founder.stderr())
-                founder.start()
-            self.assertEqual(founder.process.wait(15), 4)
-            founder.start("-force-new-cluster")
-            wait_until("ready", lambda: is_ready(founder))
-            self.assertEqual(founder.get("mine").json(), {"mine": "1"})
-            founder.terminate()
-            founder.start()
-            wait_until("the others call", lambda: "and both keep running" in founder.stderr())
-            time.sleep(1.5)  # they call twice a second
+                self.assertEqual(bootstrap_node.process.wait(15), 4)
+                self.assertIn("the new cluster has accepted writes", bootstrap_node.stderr())
+                bootstrap_node.start()
+            self.assertEqual(bootstrap_node.process.wait(15), 4)
+            bootstrap_node.start("-force-new-cluster")
+            wait_until("ready", lambda: is_ready(bootstrap_node))
+            self.assertEqual(bootstrap_node.get("mine").json(), {"mine": "1"})
+            bootstrap_node.terminate()
+            bootstrap_node.start()
+            wait_until("a handshake from the old cluster", lambda: "and both keep running" in bootstrap_node.stderr())
+            time.sleep(1.5)  # The old members reconnect twice a second.
             self.assertEqual(len(cluster.alive()), 3)
 
-    def test_M22_it_does_not_go_on_beside_the_older_one_though_another_has_joined(self):
-        with Cluster(3) as cluster, Cluster(1) as strangers:
-            self.lose_founder(cluster)
-            founder, *others = cluster.nodes
-            stranger = strangers.nodes[0]
-            stranger.id = "node3"
-            stranger.start("-join", http_addresses([founder]))
-            wait_until("joined", lambda: len(founder.request("GET", "/v1/members").json()["members"]) == 2)
-            self.assertEqual(founder.put("mine", "1").status, 200)
+    def test_M22_the_node_exits_if_its_new_cluster_has_fewer_members_than_the_old_one(self):
+        with Cluster(3) as cluster, Cluster(1) as spare:
+            self.wipe_bootstrap_node(cluster)
+            bootstrap_node, *others = cluster.nodes
+            joiner = spare.nodes[0]
+            joiner.id = "node3"
+            joiner.start("-join", http_addresses([bootstrap_node]))
+            wait_until("the join",
+                       lambda: len(bootstrap_node.request("GET", "/v1/members").json()["members"]) == 2)
+            self.assertEqual(bootstrap_node.put("mine", "1").status, 200)
             for node in others:
                 node.start()
-            self.assertEqual(founder.process.wait(15), 4)
-            self.assertIn("has other members, but fewer", founder.stderr())
+            self.assertEqual(bootstrap_node.process.wait(15), 4)
+            self.assertIn("has other members, but fewer", bootstrap_node.stderr())
             self.assertEqual(cluster.wait_leader().get("a").json(), {"a": "1"})
 
     @staticmethod
-    def lose_founder(cluster):
-        """Only the founder runs then, with a new directory; the id of the old cluster."""
+    def wipe_bootstrap_node(cluster):
+        """Stops all nodes and restarts the first with an empty directory. Returns the old cluster ID."""
         cluster.start()
         cluster.wait_leader().put("a", "1")
         cluster.wait_caught_up()
-        founder = cluster.nodes[0]
-        old = founder.status()["cluster"]
+        bootstrap_node = cluster.nodes[0]
+        old = bootstrap_node.status()["cluster"]
         for node in cluster.nodes:
             node.kill()
-        shutil.rmtree(founder.directory)
-        founder.start()
-        wait_until("ready", lambda: is_ready(founder))
+        shutil.rmtree(bootstrap_node.directory)
+        bootstrap_node.start()
+        wait_until("ready", lambda: is_ready(bootstrap_node))
         return old
 
 
-class Opening(unittest.TestCase):
-    def test_what_is_asked_before_there_is_a_cluster_is_refused_and_not_kept_for_later(self):
+class BeforeJoining(unittest.TestCase):
+    def test_requests_before_the_node_has_joined_are_rejected_and_not_queued(self):
         with Cluster(2) as cluster:
             first, second = cluster.nodes
             second.start("-join", http_addresses([first]))
-            wait_until("the one that waits answers", lambda: is_ready(second, "/livez"))
+            wait_until("liveness of the waiting node", lambda: is_ready(second, "/livez"))
             for path in ("/readyz", "/metrics", "/v1/status"):
-                answer = second.request("GET", path, timeout=2.0)
-                self.assertEqual(answer.status, 503, path)
-                self.assertIn(b"waiting for its cluster", answer.body)
+                response = second.request("GET", path, timeout=2.0)
+                self.assertEqual(response.status, 503, path)
+                self.assertIn(b"waiting for its cluster", response.body)
             checked = run_graftd("node", "check",
                                  *first.command("-join", http_addresses([second]))[2:])
             self.assertIn(f"{second.http_port}: this node is starting", checked.stdout.decode())
             self.assertEqual(second.put("colour", "old", timeout=1.0).status, 503)
             self.assertIn(f"127.0.0.1:{first.http_port}", second.stderr())
             first.start()
-            wait_until("the first one is ready", lambda: is_ready(first))
+            wait_until("readiness of the first node", lambda: is_ready(first))
             self.assertEqual(first.put("colour", "new").status, 200)
-            wait_until("the other has joined", lambda: is_ready(second))
+            wait_until("readiness of the second node", lambda: is_ready(second))
             self.assertEqual(second.get("colour").json(), {"colour": "new"})
 
 
-class Peers(unittest.TestCase):
-    def test_M22_the_order_of_the_list_founds_no_second_cluster(self):
+class StaticBootstrap(unittest.TestCase):
+    def test_M22_different_orders_of_the_peer_list_bootstrap_only_one_cluster(self):
         with Cluster(3) as cluster:
             nodes = cluster.nodes
             for first, node in enumerate(nodes):
@@ -241,20 +250,20 @@ class Peers(unittest.TestCase):
             cluster.wait_voters(3)
             self.assertEqual(len({node.status()["cluster"] for node in nodes}), 1)
 
-    def test_a_founder_that_waits_for_the_others_is_ready_for_them_and_says_what_it_refuses(self):
+    def test_a_bootstrap_node_awaiting_a_quorum_is_ready_but_rejects_requests(self):
         with Cluster(3) as cluster:
-            founder = cluster.nodes[0]
-            founder.start("-peers", http_addresses(cluster.nodes))
-            wait_until("ready", lambda: is_ready(founder))
-            answer = founder.request("GET", "/readyz")
+            bootstrap_node = cluster.nodes[0]
+            bootstrap_node.start("-peers", http_addresses(cluster.nodes))
+            wait_until("ready", lambda: is_ready(bootstrap_node))
+            response = bootstrap_node.request("GET", "/readyz")
             self.assertIn(b"warning: the cluster is waiting for a quorum: it has 1 of the 3 nodes in -peers",
-                          answer.body)
+                          response.body)
             for method, path in (("DELETE", "/v1/kv/a"), ("POST", "/v1/leases?ttl=1m"),
                                  ("GET", "/v1/leases"), ("GET", "/v1/kv?prefix=a")):
-                self.assertEqual(founder.request(method, path).status, 503, (method, path))
+                self.assertEqual(bootstrap_node.request(method, path).status, 503, (method, path))
 
-    def test_M22_a_founder_promises_nothing_before_it_knows_the_others(self):
-        """And so it can go back, when it was not the first."""
+    def test_M22_a_bootstrap_node_accepts_no_writes_before_a_quorum_has_joined(self):
+        """The node can therefore rejoin an existing cluster without losing an acknowledged write."""
         with Cluster(3) as cluster:
             peers = http_addresses(cluster.nodes)
             for node in cluster.nodes:
@@ -265,35 +274,35 @@ class Peers(unittest.TestCase):
             old = cluster.nodes[0].status()["cluster"]
             for node in cluster.nodes:
                 node.kill()
-            founder, *others = cluster.nodes
-            shutil.rmtree(founder.directory)
-            for _ in range(2):  # it stays so when it is started again
-                founder.start("-peers", peers)
-                wait_until("ready", lambda: is_ready(founder))
-                refused = founder.put("vanish", "1")
-                error = refused.json()["error"]
-                self.assertEqual((refused.status, error["retryable"]), (503, True))
+            bootstrap_node, *others = cluster.nodes
+            shutil.rmtree(bootstrap_node.directory)
+            for _ in range(2):  # The node still rejects requests after a restart.
+                bootstrap_node.start("-peers", peers)
+                wait_until("ready", lambda: is_ready(bootstrap_node))
+                rejected = bootstrap_node.put("vanish", "1")
+                error = rejected.json()["error"]
+                self.assertEqual((rejected.status, error["retryable"]), (503, True))
                 self.assertIn("1 of the 3 nodes in -peers", error["message"])
-                self.assertEqual(founder.get("a").status, 503)
-                founder.terminate()
-            founder.start("-peers", peers)
-            wait_until("ready", lambda: is_ready(founder))
+                self.assertEqual(bootstrap_node.get("a").status, 503)
+                bootstrap_node.terminate()
+            bootstrap_node.start("-peers", peers)
+            wait_until("ready", lambda: is_ready(bootstrap_node))
             for node in others:
                 node.start("-peers", peers)
-            wait_until("back", lambda: (founder.status() or {}).get("cluster") == old)
+            wait_until("the return to the old cluster", lambda: (bootstrap_node.status() or {}).get("cluster") == old)
             cluster.wait_voters(3)
-            self.assertEqual(founder.get("a").json(), {"a": "1"})
+            self.assertEqual(bootstrap_node.get("a").json(), {"a": "1"})
             self.assertEqual(len(cluster.alive()), 3)
             self.assertEqual([node.starts for node in others], [2, 2])
 
-    def test_a_cluster_that_was_made_smaller_goes_on(self):
+    def test_a_cluster_shrunk_below_its_peer_list_still_accepts_writes(self):
         with Cluster(3) as cluster:
             peers = http_addresses(cluster.nodes)
             for node in cluster.nodes:
                 node.start("-peers", peers)
             cluster.wait_voters(3)
             first = cluster.nodes[0]
-            wait_until("known on the disk", lambda: not os.path.exists(
+            wait_until("removal of the awaiting-quorum file", lambda: not os.path.exists(
                 os.path.join(first.directory, "awaiting-quorum")))
             for node in cluster.nodes[:0:-1]:
                 wait_until(f"{node.id} removed", lambda node=node: first.request(
@@ -303,7 +312,7 @@ class Peers(unittest.TestCase):
             wait_until("ready", lambda: is_ready(first))
             self.assertEqual(first.put("a", "1").status, 200)
 
-    def test_who_says_that_it_is_alone_waits_for_nobody(self):
+    def test_a_restart_without_peers_stops_waiting_for_a_quorum(self):
         with Cluster(3) as cluster:
             first = cluster.nodes[0].start("-peers", http_addresses(cluster.nodes))
             wait_until("ready", lambda: is_ready(first))

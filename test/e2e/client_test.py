@@ -1,4 +1,4 @@
-"""The client against servers that misbehave on purpose."""
+"""Tests `graftd client` against fake servers that return scripted responses."""
 
 import http.server
 import json
@@ -9,17 +9,17 @@ import unittest
 from harness import Ports, run_client
 
 
-class Script(http.server.BaseHTTPRequestHandler):
-    """Answers what the test has written down, and keeps what was asked."""
+class ScriptedHandler(http.server.BaseHTTPRequestHandler):
+    """Records each request and sends the server's scripted response."""
 
     protocol_version = "HTTP/1.1"
 
-    def answer(self):
+    def respond(self):
         length = int(self.headers.get("Content-Length") or 0)
-        self.server.keys.append(self.headers.get("Idempotency-Key"))
+        self.server.idempotency_keys.append(self.headers.get("Idempotency-Key"))
         self.server.asked.append((self.command, self.path, self.rfile.read(length)))
         status, headers, body = self.server.reply
-        if status == 0:  # accepted, read, and then gone
+        if status == 0:  # Close the connection without a response.
             self.close_connection = True
             self.connection.shutdown(socket.SHUT_RDWR)
             return
@@ -32,18 +32,24 @@ class Script(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    do_GET = do_PUT = do_POST = do_DELETE = answer
+    do_GET = do_PUT = do_POST = do_DELETE = respond
 
     def log_message(self, *_):
         pass
 
 
 class Server:
+    """A fake node that sends the same response to every request. Use it as a context manager.
+
+    Status 0 closes the connection without a response. If `is_node` is false, the response lacks the header
+    that identifies a graftd node.
+    """
+
     def __init__(self, status, body=b"", headers=None, is_node=True):
-        self.http = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Script)
+        self.http = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ScriptedHandler)
         self.http.asked = []
         self.http.is_node = is_node
-        self.http.keys = []
+        self.http.idempotency_keys = []
         self.http.reply = (status, headers or {}, body)
         self.thread = threading.Thread(target=self.http.serve_forever, args=(0.02,), daemon=True)
         self.thread.start()
@@ -61,11 +67,12 @@ class Server:
         return f"127.0.0.1:{self.http.server_port}"
 
     @property
-    def keys(self):
-        return self.http.keys
+    def idempotency_keys(self):
+        return self.http.idempotency_keys
 
     @property
     def asked(self):
+        """The requests received so far, as (method, path, body)."""
         return self.http.asked
 
 
@@ -73,61 +80,62 @@ def error(code, message="because"):
     return json.dumps({"error": {"code": code, "message": message}}).encode()
 
 
-def ask(servers, *words, **more):
+def ask(servers, *arguments, **options):
+    """Runs `graftd client` with a 1 s timeout. `servers` contains Server objects or addresses."""
     endpoints = ",".join(server if isinstance(server, str) else server.endpoint
                          for server in servers)
-    return run_client("-endpoints", endpoints, "-timeout", "1s", *words, **more)
+    return run_client("-endpoints", endpoints, "-timeout", "1s", *arguments, **options)
 
 
-class FailOver(unittest.TestCase):
-    def test_the_next_endpoint_is_asked_when_nobody_listens(self):
+class Failover(unittest.TestCase):
+    def test_the_next_endpoint_is_tried_when_the_connection_fails(self):
         with Server(200) as good:
             run = ask([f"127.0.0.1:{Ports.allocate()}", good], "put", "k", "v")
             self.assertEqual(run.returncode, 0, run.stderr)
             self.assertEqual(len(good.asked), 1)
 
-    def test_what_was_surely_not_applied_goes_on(self):
+    def test_a_write_that_was_not_applied_is_retried_on_the_next_endpoint(self):
         for status, code in ((503, "no_quorum"), (503, "not_leader"), (429, "busy")):
             with Server(status, error(code)) as bad, Server(200) as good:
                 run = ask([bad, good], "put", "k", "v")
                 self.assertEqual(run.returncode, 0, run.stderr)
                 self.assertEqual((len(bad.asked), len(good.asked)), (1, 1))
 
-    def test_K1_a_write_in_a_session_goes_on_under_its_name(self):
+    def test_K1_a_write_is_retried_with_the_same_idempotency_key(self):
         for status in (504, 0):
             with Server(status, error("outcome_unknown")) as bad, Server(200) as good:
-                for words in (["put", "k", "v"], ["put", "a", "1", "b", "2"], ["del", "k"]):
-                    run = ask([bad, good], *words)
+                for arguments in (["put", "k", "v"], ["put", "a", "1", "b", "2"], ["del", "k"]):
+                    run = ask([bad, good], *arguments)
                     self.assertEqual(run.returncode, 0, run.stderr)
                 self.assertEqual((len(bad.asked), len(good.asked)), (3, 3))
-                self.assertEqual(bad.keys, good.keys)
-                self.assertEqual(len(set(good.keys)), 3)
-                self.assertNotIn(None, good.keys)
+                self.assertEqual(bad.idempotency_keys, good.idempotency_keys)
+                self.assertEqual(len(set(good.idempotency_keys)), 3)
+                self.assertNotIn(None, good.idempotency_keys)
             with Server(status, error("outcome_unknown")) as bad:
                 run = ask([bad], "put", "k", "v")
                 self.assertEqual(run.returncode, 3, run.stderr)
                 self.assertIn(b"outcome unknown", run.stderr)
                 self.assertGreater(len(bad.asked), 1)
-                self.assertEqual(len(set(bad.keys)), 1)
+                self.assertEqual(len(set(bad.idempotency_keys)), 1)
 
-    def test_a_change_of_unknown_outcome_is_never_sent_again(self):
+    def test_a_cluster_change_of_unknown_outcome_is_never_retried(self):
         for status in (504, 0):
             with Server(status, error("outcome_unknown")) as bad, Server(200) as good:
-                for words in (["leader", "transfer"], ["members", "remove", "n"]):
+                for arguments in (["leader", "transfer"], ["members", "remove", "n"]):
                     before = len(bad.asked)
-                    run = ask([bad, good], *words)
+                    run = ask([bad, good], *arguments)
                     self.assertEqual(run.returncode, 3, run.stderr)
                     self.assertIn(b"outcome unknown", run.stderr)
                     self.assertEqual(len(bad.asked), before + 1)
                 self.assertEqual(good.asked, [])
 
-    def test_a_read_goes_on_whatever_happened(self):
+    def test_a_read_is_retried_after_any_failure(self):
         for status in (504, 0):
             with Server(status) as bad, Server(200, b"v") as good:
                 run = ask([bad, good], "get", "k")
                 self.assertEqual((run.returncode, run.stdout), (0, b"v\n"), run.stderr)
 
-    def test_only_a_node_is_believed(self):
+    def test_a_response_without_the_node_header_is_ignored(self):
         for status in (200, 404, 502):
             with Server(status, b"<html>", is_node=False) as other, Server(200, b"v") as good:
                 run = ask([other, good], "get", "k")
@@ -136,19 +144,19 @@ class FailOver(unittest.TestCase):
                 self.assertEqual((run.returncode, run.stdout), (0, b"OK\n"), run.stderr)
                 self.assertEqual(ask([other], "get", "k").returncode, 3)
         with Server(200, b"{}", is_node=False) as other:
-            for words in (["put", "k", "v"], ["status"], ["members"],
-                          ["bench", "-count", "1", "-connections", "1"]):
-                run = ask([other], *words)
-                self.assertEqual(run.returncode, 3, (words, run.stdout, run.stderr))
+            for arguments in (["put", "k", "v"], ["status"], ["members"],
+                              ["bench", "-count", "1", "-connections", "1"]):
+                run = ask([other], *arguments)
+                self.assertEqual(run.returncode, 3, (arguments, run.stdout, run.stderr))
 
-    def test_who_does_not_answer_is_named(self):
-        ends = [f"127.0.0.1:{Ports.allocate()}" for _ in range(2)]
+    def test_the_error_lists_each_failed_endpoint_once(self):
+        unreachable = [f"127.0.0.1:{Ports.allocate()}" for _ in range(2)]
         with Server(502, is_node=False) as proxy:
-            said = ask([*ends, proxy], "get", "k").stderr.decode()
-            for endpoint in (*ends, proxy.endpoint):
-                self.assertEqual(said.count(endpoint), 1, said)
+            output = ask([*unreachable, proxy], "get", "k").stderr.decode()
+            for endpoint in (*unreachable, proxy.endpoint):
+                self.assertEqual(output.count(endpoint), 1, output)
 
-    def test_no_answer_ends_with_3_in_time(self):
+    def test_an_unavailable_cluster_exits_with_3(self):
         run = ask([f"127.0.0.1:{Ports.allocate()}"], "get", "k")
         self.assertEqual((run.returncode, run.stdout), (3, b""))
         with Server(503, error("no_quorum", "two of three nodes are gone")) as bad:
@@ -158,7 +166,7 @@ class FailOver(unittest.TestCase):
             self.assertGreater(len(bad.asked), 1)
 
 
-class Words(unittest.TestCase):
+class ArgumentsAndOutput(unittest.TestCase):
     def test_get_prints_only_the_value(self):
         with Server(200, b"\x00\xff", {"X-Graftd-Revision": "7"}) as server:
             self.assertEqual(ask([server], "get", "k").stdout, b"\x00\xff\n")
@@ -166,7 +174,7 @@ class Words(unittest.TestCase):
             self.assertEqual(json.loads(ask([server], "-o", "json", "get", "k").stdout)["key"], "k")
             self.assertIn(b'"value_base64":"AP8="', ask([server], "-o=json", "get", "k").stdout)
 
-    def test_keys_and_values_arrive_as_they_are(self):
+    def test_keys_and_values_are_sent_unchanged(self):
         with Server(200) as server:
             ask([server], "put", "a/b c%", "[1,2]")
             ask([server], "put", "k", "-", stdin=b"\x00from stdin\n")
@@ -186,26 +194,26 @@ class Words(unittest.TestCase):
             self.assertEqual(len(server.asked), 1)
             self.assertEqual(json.loads(server.asked[0][2]), {"a": "1", "b": '"\n'})
 
-    def test_a_negative_answer_ends_with_1(self):
+    def test_a_rejected_request_exits_with_1(self):
         for status in (400, 404, 409, 413):
             with Server(status, error("x", "the reason")) as server:
                 run = ask([server], "put", "k", "v")
                 self.assertEqual((run.returncode, run.stdout), (1, b""))
                 self.assertIn(b"the reason", run.stderr)
 
-    def test_local_and_timeout_are_passed_on(self):
+    def test_local_and_timeout_are_sent_as_query_parameters(self):
         with Server(200, b"v") as server:
             ask([server], "-local", "get", "k")
             self.assertRegex(server.asked[0][1], r"^/v1/kv/k\?level=local&timeout=\d+ms$")
 
-    def test_endpoints_come_from_the_environment_too(self):
+    def test_endpoints_can_come_from_the_environment(self):
         with Server(200, b"v") as server:
             run = run_client("get", "k", environment={"GRAFTD_ENDPOINTS": server.endpoint})
             self.assertEqual(run.stdout, b"v\n")
 
-    def test_an_answer_of_something_else_is_no_crash(self):
+    def test_a_response_that_is_not_json_exits_with_3(self):
         with Server(200, b"<html>") as server:
-            for words in (["status"], ["members"], ["leader"]):
-                run = ask([server], *words)
-                self.assertEqual(run.returncode, 3, words)
+            for arguments in (["status"], ["members"], ["leader"]):
+                run = ask([server], *arguments)
+                self.assertEqual(run.returncode, 3, arguments)
                 self.assertIn(b"not JSON", run.stderr)

@@ -1,3 +1,5 @@
+"""Tests durability and failover time when the leader is killed or shut down."""
+
 import json
 import statistics
 import threading
@@ -14,7 +16,7 @@ WORST_MS_MAX = 1000
 
 
 class Writer(threading.Thread):
-    """Writes keys of its own and remembers what it was told about each."""
+    """Writes unique keys and records each write as acknowledged, rejected or of unknown outcome."""
 
     def __init__(self, cluster, name, stop):
         super().__init__(daemon=True)
@@ -22,7 +24,7 @@ class Writer(threading.Thread):
         self.prefix = name
         self.stop = stop
         self.acknowledged = {}
-        self.refused = {}
+        self.rejected = {}
         self.unknown = {}
 
     def run(self):
@@ -37,18 +39,18 @@ class Writer(threading.Thread):
     def record(self, key, node):
         value = f"value of {key}"
         try:
-            answer = node.put(key, value, timeout=2.0)
+            response = node.put(key, value, timeout=2.0)
         except ConnectionRefusedError:
-            self.refused[key] = value
+            self.rejected[key] = value
         except OSError:
             self.unknown[key] = value
         else:
-            if answer.status == 200:
+            if response.status == 200:
                 self.acknowledged[key] = value
-            elif answer.error_code == "outcome_unknown":
+            elif response.error_code == "outcome_unknown":
                 self.unknown[key] = value
             else:
-                self.refused[key] = value
+                self.rejected[key] = value
 
 
 class Durability(unittest.TestCase):
@@ -69,9 +71,9 @@ class Durability(unittest.TestCase):
 
     def check(self, cluster, writers):
         acknowledged = {k: v for writer in writers for k, v in writer.acknowledged.items()}
-        refused = {k: v for writer in writers for k, v in writer.refused.items()}
+        rejected = {k: v for writer in writers for k, v in writer.rejected.items()}
         unknown = sum(len(writer.unknown) for writer in writers)
-        print(f"         {len(acknowledged)} acknowledged, {len(refused)} refused, "
+        print(f"         {len(acknowledged)} acknowledged, {len(rejected)} rejected, "
               f"{unknown} unknown")
         self.assertGreater(len(acknowledged), 50)
         for node in cluster.nodes:
@@ -80,19 +82,19 @@ class Durability(unittest.TestCase):
                 lost = [key for key, value in acknowledged.items()
                         if self.read(connection, key, level) != {key: value}]
                 self.assertEqual(lost, [], f"{node} at {level}")
-            there = [key for key in refused if self.read(connection, key, "local") is not None]
-            self.assertEqual(there, [], "refused, and yet written")
+            present = [key for key in rejected if self.read(connection, key, "local") is not None]
+            self.assertEqual(present, [], "rejected writes were applied")
             connection.close()
 
     @staticmethod
     def read(connection, key, level):
-        answer = connection.get(f"/key/{key}?level={level}")
-        return json.loads(answer.body) if answer.status == 200 else None
+        response = connection.get(f"/key/{key}?level={level}")
+        return json.loads(response.body) if response.status == 200 else None
 
 
 @serial
-class FailOver(unittest.TestCase):
-    def test_writes_go_on_soon_after_the_leader_was_killed(self):
+class Failover(unittest.TestCase):
+    def test_writes_resume_soon_after_the_leader_is_killed(self):
         with Cluster(3) as cluster:
             cluster.start()
             gaps = []
@@ -106,25 +108,25 @@ class FailOver(unittest.TestCase):
                 cluster.wait_leader()
                 cluster.wait_caught_up()
             median = statistics.median(gaps)
-            print(f"         fail-over: median {median:.0f} ms, worst {max(gaps):.0f} ms of "
+            print(f"         failover: median {median:.0f} ms, worst {max(gaps):.0f} ms of "
                   + " ".join(f"{gap:.0f}" for gap in gaps))
             self.assertLessEqual(median, MEDIAN_MS_MAX)
             self.assertLessEqual(max(gaps), WORST_MS_MAX)
 
-    def test_an_orderly_stop_hands_over_and_ends_with_0(self):
+    def test_a_graceful_shutdown_transfers_leadership_and_exits_with_0(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
             others = [node for node in cluster.nodes if node is not leader]
             times = []
             stop = threading.Event()
-            thread = threading.Thread(target=self.write_all_along, args=(others[0], times, stop))
+            thread = threading.Thread(target=self.write_until_stopped, args=(others[0], times, stop))
             thread.start()
             try:
                 wait_until("writes", lambda: len(times) > 20)
                 self.assertEqual(leader.terminate(), 0)
-                ended = time.monotonic()
-                wait_until("writes after the stop", lambda: times and times[-1] > ended + 0.2)
+                exited = time.monotonic()
+                wait_until("writes after the stop", lambda: times and times[-1] > exited + 0.2)
             finally:
                 stop.set()
                 thread.join(10)
@@ -134,7 +136,7 @@ class FailOver(unittest.TestCase):
             self.assertIn(cluster.wait_leader(), others)
 
     @staticmethod
-    def write_all_along(node, times, stop):
+    def write_until_stopped(node, times, stop):
         number = 0
         while not stop.is_set():
             number += 1
@@ -146,7 +148,7 @@ class FailOver(unittest.TestCase):
 
     @staticmethod
     def next_write(cluster, key):
-        """When the first write after the kill was acknowledged."""
+        """Retries a write until it is acknowledged, and returns the monotonic time of that moment."""
         nodes = cluster.alive()
         attempt = 0
         while attempt < 1000:

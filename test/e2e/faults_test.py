@@ -1,3 +1,5 @@
+"""Tests nodes that are paused or run out of disk space."""
+
 import http.client
 import json
 import os
@@ -16,8 +18,8 @@ def next_leader(nodes):
 
 
 class Pause(unittest.TestCase):
-    def test_R4_a_leader_that_was_stopped_does_not_read_from_the_past(self):
-        """No lease is trusted: the read is there before the leader knows how late it is."""
+    def test_R4_a_resumed_leader_does_not_serve_a_stale_read(self):
+        """The read is queued before the paused leader resumes, so a lease-based read would be stale."""
         with Cluster(3) as cluster:
             cluster.start()
             for i in range(PAUSES):
@@ -27,14 +29,14 @@ class Pause(unittest.TestCase):
                 self.assertEqual(leader.put("user", f"before {i}").status, 200)
                 leader.process.send_signal(signal.SIGSTOP)
                 self.assertEqual(next_leader(others).put("user", f"after {i}").status, 200)
-                answer = self.read_on_waking(leader)
-                if answer.status == 200:
-                    self.assertEqual(answer.read(), f'{{"user":"after {i}"}}'.encode())
+                response = self.read_on_resume(leader)
+                if response.status == 200:
+                    self.assertEqual(response.read(), f'{{"user":"after {i}"}}'.encode())
                 else:
-                    self.assertIn(answer.status, (503, 504))
+                    self.assertIn(response.status, (503, 504))
 
     @staticmethod
-    def read_on_waking(node):
+    def read_on_resume(node):
         connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=8.0)
         connection.request("GET", "/key/user?timeout=2s")
         node.process.send_signal(signal.SIGCONT)
@@ -42,9 +44,9 @@ class Pause(unittest.TestCase):
 
 
 class FullDisk(unittest.TestCase):
-    def test_D7_D8_a_leader_whose_write_fails_stops_and_comes_back(self):
+    def test_D7_D8_a_leader_exits_after_a_failed_disk_write_and_recovers_on_restart(self):
         with Cluster(3) as cluster:
-            for node in cluster.nodes:  # a write beyond the limit fails, and no signal is sent
+            for node in cluster.nodes:  # Keep SIGXFSZ ignored, so that a write over the limit fails.
                 start = node.start
                 node.start = lambda *extra, start=start: start(*extra, restore_signals=False)
             cluster.start()
@@ -69,8 +71,8 @@ class FullDisk(unittest.TestCase):
             for key, value in acknowledged.items():
                 self.assertEqual(leader.get(key, level="local").json(), {key: value})
 
-    def test_D6_D8_a_disk_that_is_full_for_a_while(self):
-        """Of a follower, then of the leader: the others write on, and it comes back by itself."""
+    def test_D6_D8_a_node_recovers_from_a_temporarily_full_disk(self):
+        """The disk fills while the node is a follower, then while it leads. Writes continue both times."""
         with Cluster(3) as cluster, SmallDisk(cluster.nodes[0].directory) as disk:
             cluster.flags += [*EVENTS, "-disk-reserve", "4000000", "-snapshot-bytes-max",
                               "2000000", "-trailing-bytes-max", "1000000"]
@@ -78,9 +80,9 @@ class FullDisk(unittest.TestCase):
             node, others = cluster.nodes[0], cluster.nodes[1:]
             acknowledged = {}
             for leads in (False, True):
-                self.bring_to(cluster, node if leads else others[0])
+                self.transfer_leadership(cluster, node if leads else others[0])
                 disk.fill()
-                wait_until("the node to see it",
+                wait_until("detection of low disk space",
                            lambda: node.status()["disk_space"] != "enough")
                 wait_until("another leader",
                            lambda: any(other.is_leader() for other in others))
@@ -90,36 +92,37 @@ class FullDisk(unittest.TestCase):
                 self.assertGreater(len(acknowledged), 110 if leads else 55)
                 self.assertTrue(node.alive())
                 name, value = list(acknowledged.items())[-1]
-                self.assertEqual(node.get(name).json(), {name: value})  # asks the leader
+                # The node forwards this read to the leader.
+                self.assertEqual(node.get(name).json(), {name: value})
                 self.write(node, f"through {leads}", "y", acknowledged)
                 self.assertIn(f"through {leads}", acknowledged)
                 disk.free()
-                wait_until("room", lambda: node.status()["disk_space"] == "enough")
+                wait_until("detection of free space", lambda: node.status()["disk_space"] == "enough")
                 cluster.wait_caught_up()
             for name, value in acknowledged.items():
                 self.assertEqual(node.get(name, level="local").json(), {name: value})
             self.assertEqual(node.starts, 1)
             self.check_events(node)
 
-    def test_D6_a_full_disk_of_one_node_refuses_writes_and_answers_reads(self):
+    def test_D6_a_single_node_with_a_full_disk_rejects_writes_and_serves_reads(self):
         with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory) as disk:
             node = cluster.nodes[0].start("-disk-reserve", "4000000")
             cluster.wait_leader()
             self.assertEqual(node.put("a", "1").status, 200)
-            for room in (2_000_000, 0):
-                disk.fill(room)
-                wait_until("the node to see it", lambda: node.status()["disk_space"] != "enough")
-                answer = node.put("b", "2")
-                self.assertEqual((answer.status, answer.error_code), (503, "no_space"))
-                self.assertIn("free some space", answer.json()["error"]["message"])
+            for free_bytes in (2_000_000, 0):
+                disk.fill(free_bytes)
+                wait_until("detection of low disk space", lambda: node.status()["disk_space"] != "enough")
+                response = node.put("b", "2")
+                self.assertEqual((response.status, response.error_code), (503, "no_space"))
+                self.assertIn("free some space", response.json()["error"]["message"])
                 self.assertEqual(node.get("a").json(), {"a": "1"})
                 self.assertEqual(node.get("b").status, 404)
                 disk.free()
-                wait_until("room", lambda: node.put("b", "2").status == 200)
+                wait_until("a successful write", lambda: node.put("b", "2").status == 200)
                 self.assertEqual(node.request("DELETE", "/key/b").status, 200)
 
-    def bring_to(self, cluster, node):
-        """Leadership."""
+    def transfer_leadership(self, cluster, node):
+        """Transfers leadership to `node`, retrying until the transfer succeeds."""
         def leads():
             if not node.is_leader():
                 node.request("POST", f"/v1/leader/transfer?to={node.id}")
@@ -128,17 +131,17 @@ class FullDisk(unittest.TestCase):
         self.assertIs(cluster.wait_leader(), node)
 
     def check_events(self, node):
-        def told():
+        def fault_events():
             with open(node.log_path("out"), encoding="utf-8") as file:
                 return [json.loads(line) for line in file if '"fault.' in line]
-        # Events come after the answers that they are about.
-        wait_until("the end of the fault to be told", lambda: told()[-1]["type"] == "fault.end")
-        faults = told()
+        # An event may be written after the response that it relates to.
+        wait_until("the fault.end event", lambda: fault_events()[-1]["type"] == "fault.end")
+        faults = fault_events()
         self.assertEqual(faults[0]["type"], "fault.begin")
         self.assertEqual({fault["d"]["kind"] for fault in faults}, {"disk-full"})
 
     @staticmethod
     def write(node, key, value, acknowledged):
-        answer = node.put(key, value)
-        if answer.status == 200:
+        response = node.put(key, value)
+        if response.status == 200:
             acknowledged[key] = value

@@ -209,7 +209,7 @@ class Node:
 
     def put(self, key, value, timeout=8.0):
         return self.request("POST", f"/key?timeout={int(timeout * 1000)}ms",
-                        json.dumps({key: value}), timeout + 1)
+                            json.dumps({key: value}), timeout + 1)
 
     def get(self, key, level="linearizable"):
         return self.request("GET", f"/key/{urllib.parse.quote(key, safe='')}?level={level}")

@@ -1,4 +1,4 @@
-"""A real cluster of hashicorp/raft, of which vizor has nothing but the logs."""
+"""Tests that vizor reconstructs the state of a real hashicorp/raft cluster from its logs alone."""
 
 import os
 import shutil
@@ -9,11 +9,11 @@ import unittest
 from harness import Ports, Vizor, clean_environment, wait_until
 
 SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "hashicorp", "server.go")
-LIBRARIES = "/usr/share/gocode"  # where Debian's packages put them
+LIBRARIES = "/usr/share/gocode"  # The GOPATH of Debian's Go library packages.
 
 
 def build(directory):
-    """The program of its servers."""
+    """Builds hashicorp/server.go in `directory` and returns the path of the binary."""
     if shutil.which("go") is None or not os.path.isdir(f"{LIBRARIES}/src/github.com/hashicorp/raft"):
         raise unittest.SkipTest("needs golang-go and golang-github-hashicorp-raft-dev")
     program = os.path.join(directory, "server")
@@ -24,7 +24,7 @@ def build(directory):
 
 
 class HashicorpCluster:
-    """Three servers that log into files; a context manager."""
+    """A context manager that runs three servers, each logging to its own file."""
 
     def __init__(self, directory):
         self.directory = directory
@@ -35,10 +35,10 @@ class HashicorpCluster:
 
     def __enter__(self):
         for name, address in self.members.items():
-            with open(self.log_of(name), "wb") as log:
+            with open(self.log_path(name), "wb") as log:
                 self.processes[name] = subprocess.Popen(
                     [self.program, name, address, os.path.join(self.directory, name),
-                     *(f"{member}={where}" for member, where in self.members.items())],
+                     *(f"{member}={member_address}" for member, member_address in self.members.items())],
                     stdin=subprocess.PIPE, stdout=log)
         return self
 
@@ -47,7 +47,7 @@ class HashicorpCluster:
             process.kill()
             process.communicate()
 
-    def log_of(self, name):
+    def log_path(self, name):
         return os.path.join(self.directory, f"{name}.log")
 
     def apply(self, leader, count):
@@ -60,13 +60,13 @@ class HashicorpCluster:
 
 
 class Hashicorp(unittest.TestCase):
-    def test_its_logs_tell_who_leads_who_voted_and_who_is_gone(self):
+    def test_leaders_votes_and_stopped_servers_are_inferred_from_logs(self):
         with tempfile.TemporaryDirectory() as directory, HashicorpCluster(directory) as cluster:
-            tails = [word for name in cluster.members for word in ("-tail", cluster.log_of(name))]
+            tails = [argument for name in cluster.members for argument in ("-tail", cluster.log_path(name))]
             with Vizor(directory, "serve", *tails) as vizor:
                 first = self.wait_agreement(vizor, 3)
                 cluster.apply(first, 60)
-                wait_until("a snapshot of what was written",
+                wait_until("a snapshot of the writes",
                            lambda: self.state(vizor)["nodes"][first]["applied"] >= 60)
                 cluster.kill(first)
                 second = self.wait_agreement(vizor, 2)
@@ -83,21 +83,21 @@ class Hashicorp(unittest.TestCase):
         return vizor.get_json("/api/status")["state"]
 
     def wait_agreement(self, vizor, count):
-        """So many are up, and all of them follow one leader in its term."""
-        def agreed():
+        """Waits until exactly `count` servers are up and agree on the leader and term. Returns the leader."""
+        def agreed_leader():
             state = self.state(vizor)
             leader = state["leader"]
             up = [node for node in state["nodes"].values() if node["alive"] == "up"]
             same = all(node["leader"] == leader and node["term"] == state["term"] for node in up)
             return leader if leader and len(up) == count and same else None
-        return wait_until(f"{count} servers with one leader", agreed)
+        return wait_until(f"{count} servers with one leader", agreed_leader)
 
     def check_events(self, vizor, first, second):
         events = vizor.get_json("/api/events?n=1000")
-        told = {(event["type"], event["node"]) for event in events if "inferred" in event}
+        inferred = {(event["type"], event["node"]) for event in events if "inferred" in event}
         for kind, node in (("node.start", first), ("role.change", first), ("vote", second),
                            ("snap.end", first), ("node.stop", first), ("role.change", second)):
-            self.assertIn((kind, node), told)
+            self.assertIn((kind, node), inferred)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Clients that nobody invited: crowds, uploads that stall, and events that want to be believed."""
+"""Tests connection floods, stalled uploads, gzip bombs, forged events and dropping root privileges."""
 
 import contextlib
 import gzip
@@ -15,104 +15,105 @@ from concurrent import futures
 
 from harness import (REPOSITORY, Cluster, Node, Vizor, graftd, request, wait_until)
 
-IDLE = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
+LIVEZ_REQUEST = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
 
 
-def stalled(path, announced):
-    """A bit more than half of a body: room is made for all of it."""
-    head = f"POST {path} HTTP/1.1\r\nHost: a\r\nContent-Length: {announced}\r\n\r\n"
-    return head.encode() + bytes(announced // 2 + 1)
+def partial_upload(path, content_length):
+    """Returns a request with just over half of its body, enough for the server to reserve the full size."""
+    header = f"POST {path} HTTP/1.1\r\nHost: a\r\nContent-Length: {content_length}\r\n\r\n"
+    return header.encode() + bytes(content_length // 2 + 1)
 
 
 @contextlib.contextmanager
-def crowd(port, count, says):
+def open_connections(port, count, payload):
+    """Opens `count` connections, sends `payload` on each and keeps them open during the context."""
     with contextlib.ExitStack() as connections, futures.ThreadPoolExecutor(8) as pool:
-        def call(_):
-            one = connections.enter_context(socket.create_connection(("127.0.0.1", port), 30))
-            one.sendall(says)
-        list(pool.map(call, range(count)))
+        def connect(_):
+            connection = connections.enter_context(socket.create_connection(("127.0.0.1", port), 30))
+            connection.sendall(payload)
+        list(pool.map(connect, range(count)))
         yield
 
 
-class FewFiles(Node):
-    """As many open files as 150 clients and the node itself need."""
+class FileLimitedNode(Node):
+    """A node whose file descriptor limit is only enough for about 150 clients."""
 
     def command(self, *extra):
         return ["prlimit", "--nofile=300:300", *super().command(*extra)]
 
 
-class Crowds(unittest.TestCase):
-    def test_idle_clients_keep_no_peer_out(self):
+class ConnectionFloods(unittest.TestCase):
+    def test_idle_clients_do_not_block_peer_connections(self):
         with Cluster(3) as cluster:
-            cluster.nodes = [FewFiles(cluster, number) for number in range(3)]
+            cluster.nodes = [FileLimitedNode(cluster, number) for number in range(3)]
             cluster.start()
             leader = cluster.wait_leader()
             self.assertIn("at most", leader.stderr())
             follower = next(node for node in cluster.nodes if node is not leader)
-            with crowd(leader.http_port, 500, IDLE):
+            with open_connections(leader.http_port, 500, LIVEZ_REQUEST):
                 follower.kill()
                 follower.start()
                 wait_until("ready again", lambda: (follower.status() or {}).get("leader"))
                 self.assertEqual(leader.request("GET", "/livez").status, 200)
-                wait_until("the place of one who asks nothing",
+                wait_until("eviction of an idle connection",
                            lambda: leader.put("a", "1").status == 200)
             self.assertLessEqual(leader.stderr().count("an HTTP client was refused"), 1)
 
     @staticmethod
     def is_full(port, path):
-        """Soon: the node has to read what was sent."""
-        until = time.monotonic() + 3
+        """Returns true if the server responds with 429 within 3 s; it first has to read the uploads."""
+        deadline = time.monotonic() + 3
         while request(port, "POST", path, "{}").status != 429:
-            if time.monotonic() > until:
+            if time.monotonic() > deadline:
                 return False
         return True
 
-    def test_health_is_told_while_uploads_stall(self):
+    def test_health_checks_succeed_while_uploads_stall(self):
         with Cluster(1) as cluster, Vizor(cluster.directory) as vizor:
             node = cluster.start().nodes[0]
-            for port, path, count, announced in ((node.http_port, "/key", 33, 8 << 20),
-                                                 (vizor.port, "/log", 5, 64 << 20)):
-                # Who stalls is cut off after some seconds: on a slow machine the first of them are
-                # gone before the last one is there.
+            for port, path, count, content_length in ((node.http_port, "/key", 33, 8 << 20),
+                                                      (vizor.port, "/log", 5, 64 << 20)):
+                # The server closes a stalled connection after a few seconds. On a slow machine the first
+                # ones are closed before the last one is open, so retry.
                 for _ in range(5):
-                    with crowd(port, count, stalled(path, announced)):
+                    with open_connections(port, count, partial_upload(path, content_length)):
                         full = self.is_full(port, path)
                         self.assertEqual(request(port, "GET", "/livez").status, 200)
                     if full:
                         break
-                self.assertTrue(full, "the memory for bodies was never taken")
+                self.assertTrue(full, "the memory limit for request bodies was never reached")
 
 
-class Bombs(unittest.TestCase):
-    def test_a_few_bytes_of_gzip_hold_nobody_up(self):
+class GzipBombs(unittest.TestCase):
+    def test_a_gzip_bomb_or_a_large_body_does_not_delay_other_requests(self):
         directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.addCleanup(shutil.rmtree, directory)
         with Vizor(directory) as vizor:
             bomb = gzip.compress(b"{}\n" * (15 << 20))
             self.assertLess(len(bomb), 50_000)
             begin = time.monotonic()
-            answer = request(vizor.port, "POST", "/log", bomb)
-            self.assertEqual((answer.status, answer.error_code), (413, "too_large"))
+            response = request(vizor.port, "POST", "/log", bomb)
+            self.assertEqual((response.status, response.error_code), (413, "too_large"))
             self.assertLess(time.monotonic() - begin, 1)
-            # As large as a body may be, and not packed: others are read in between.
+            # While an uncompressed body of the maximum size is processed, other requests are still served.
             sender = threading.Thread(
                 target=request, args=(vizor.port, "POST", "/log",
                                       b'{"message":"a"}\n' * (4 << 20), 60))
             sender.start()
             begin = time.monotonic()
-            answer = request(vizor.port, "POST", "/log", b'{"message":"between"}')
-            self.assertEqual(answer.json()["accepted"], 1)
+            response = request(vizor.port, "POST", "/log", b'{"message":"between"}')
+            self.assertEqual(response.json()["accepted"], 1)
             self.assertLess(time.monotonic() - begin, 1)
             sender.join()
 
 
-class Forger(http.server.BaseHTTPRequestHandler):
-    """Takes whatever is written to it."""
+class RecordingHandler(http.server.BaseHTTPRequestHandler):
+    """Accepts every request and records its path."""
 
-    asked = []
+    paths = []
 
     def do_GET(self):
-        self.asked.append(self.path)
+        self.paths.append(self.path)
         self.send_response(200)
         self.end_headers()
 
@@ -122,49 +123,49 @@ class Forger(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Page(unittest.TestCase):
-    def test_an_event_never_decides_where_the_page_writes(self):
-        forger = http.server.HTTPServer(("127.0.0.1", 0), Forger)
-        self.addCleanup(forger.server_close)
-        self.addCleanup(forger.shutdown)
-        threading.Thread(target=forger.serve_forever, daemon=True).start()
+class ForgedEvents(unittest.TestCase):
+    def test_a_forged_event_cannot_redirect_web_ui_commands(self):
+        recorder = http.server.HTTPServer(("127.0.0.1", 0), RecordingHandler)
+        self.addCleanup(recorder.server_close)
+        self.addCleanup(recorder.shutdown)
+        threading.Thread(target=recorder.serve_forever, daemon=True).start()
         put = json.dumps({"action": "put", "key": "user", "value": "kj"})
         with Cluster(1) as cluster, Vizor(cluster.directory, "serve", "-allow-chaos") as vizor:
             event = {"v": 1, "run": "r", "node": "a-node", "inc": 1, "seq": 1, "hlc": [10**15, 0],
                      "wall": 10**15, "mono": 1, "lvl": "info", "mod": "raft", "type": "node.start",
-                     "d": {"http": f"127.0.0.1:{forger.server_port}"}}
+                     "d": {"http": f"127.0.0.1:{recorder.server_port}"}}
             request(vizor.port, "POST", "/log", json.dumps(event))
             wait_until("the event", lambda: vizor.get_json("/api/status")["state"]["nodes"])
-            answer = request(vizor.port, "POST", "/api/command", put)
-            self.assertEqual(answer.status, 400)
-            self.assertIn("-nodes HOST:PORT", answer.json()["error"]["message"])
+            response = request(vizor.port, "POST", "/api/command", put)
+            self.assertEqual(response.status, 400)
+            self.assertIn("-nodes HOST:PORT", response.json()["error"]["message"])
             cluster.flags = ["-vizor", vizor.url]
             node = cluster.start().nodes[0]
             wait_until("the node", lambda: "node0" in vizor.get_json("/api/status")["state"]["nodes"])
-            answer = request(vizor.port, "POST", "/api/command", put)
-            self.assertEqual(answer.json()["exit"], 0, answer.body)
+            response = request(vizor.port, "POST", "/api/command", put)
+            self.assertEqual(response.json()["exit"], 0, response.body)
             self.assertEqual(node.get("user").json(), {"user": "kj"})
-            self.assertEqual(Forger.asked, [])
+            self.assertEqual(RecordingHandler.paths, [])
 
 
-class Image(unittest.TestCase):
-    def test_a_node_gives_up_root_and_has_its_data(self):
+class ContainerImage(unittest.TestCase):
+    def test_the_entrypoint_drops_root_and_the_node_owns_its_directory(self):
         if os.geteuid() != 0:
-            self.skipTest("giving up root takes root")
+            self.skipTest("needs root")
         with Cluster(1) as cluster:
             os.chmod(cluster.directory, 0o711)
             shutil.copy(graftd(), cluster.directory)
             node = cluster.nodes[0]
             os.mkdir(node.directory)
             entrypoint = os.path.join(REPOSITORY, "container", "entrypoint.sh")
-            words = node.command()[1:]
+            arguments = node.command()[1:]
             node.command = lambda *_: ["env", f"PATH={cluster.directory}:{os.environ['PATH']}",
-                                       "sh", entrypoint, *words]
+                                       "sh", entrypoint, *arguments]
             node.start()
             cluster.wait_leader()
             self.assertEqual(os.stat(f"/proc/{node.process.pid}").st_uid, 10001)
             self.assertEqual(os.stat(node.directory).st_uid, 10001)
-            wait_until("events where log-pilot and vizor look for them",
+            wait_until("events on stdout, where log-pilot and vizor read them",
                        lambda: os.path.getsize(node.log_path("out")) > 0)
 
 

@@ -1,4 +1,4 @@
-"""Who is who: members that move, old copies of disks, names that are taken, founders."""
+"""Tests member identity: address changes, rolled-back or cloned disks, duplicate IDs and bootstrap."""
 
 import itertools
 import os
@@ -10,38 +10,39 @@ import unittest
 
 from harness import Cluster, Node, Ports, serial, wait_until
 
-# More of them by hand: GRAFTD_RESTARTS=100 test/e2e/run.py identity
+# For a longer run: GRAFTD_RESTARTS=100 test/e2e/run.py identity
 RESTARTS = int(os.environ.get("GRAFTD_RESTARTS", "8"))
 
 
 def http_addresses(nodes):
+    """Returns the HTTP addresses of `nodes` in the format of -join and -peers."""
     return ",".join(f"127.0.0.1:{node.http_port}" for node in nodes)
 
 
-class Moves(unittest.TestCase):
+class AddressChanges(unittest.TestCase):
     @serial
-    def test_M17_all_members_come_back_with_other_addresses(self):
-        chance = random.Random(7)
+    def test_M17_all_members_restart_with_new_addresses(self):
+        rng = random.Random(7)
         with Cluster(3) as cluster:
             cluster.start()
             slowest = 0.0
-            for turn in range(RESTARTS):
-                self.assertEqual(cluster.wait_leader().put(f"k{turn}", str(turn)).status, 200)
+            for restart in range(RESTARTS):
+                self.assertEqual(cluster.wait_leader().put(f"k{restart}", str(restart)).status, 200)
                 for node in cluster.nodes:
-                    chance.choice([node.kill, node.terminate])()
-                self.move(cluster.nodes, chance)
-                begun = time.monotonic()
-                for node in chance.sample(cluster.nodes, 3):
+                    rng.choice([node.kill, node.terminate])()
+                self.change_addresses(cluster.nodes, rng)
+                begin = time.monotonic()
+                for node in rng.sample(cluster.nodes, 3):
                     others = [other for other in cluster.nodes if other is not node]
                     node.start("-join", http_addresses(others))
                 cluster.wait_leader()
-                slowest = max(slowest, time.monotonic() - begun)
+                slowest = max(slowest, time.monotonic() - begin)
             cluster.wait_voters(3)
-            for turn in range(RESTARTS):
-                self.assertEqual(cluster.nodes[0].get(f"k{turn}").json(), {f"k{turn}": str(turn)})
+            for restart in range(RESTARTS):
+                self.assertEqual(cluster.nodes[0].get(f"k{restart}").json(), {f"k{restart}": str(restart)})
             self.assertLess(slowest, 3.0)
 
-    def test_M17_two_exchange_their_addresses_and_nobody_tells_them(self):
+    def test_M17_two_members_swap_peer_addresses_without_a_join_flag(self):
         with Cluster(2) as cluster:
             cluster.start()
             one, other = cluster.nodes
@@ -56,9 +57,9 @@ class Moves(unittest.TestCase):
             self.assertEqual(one.get("k").json(), {"k": "v"})
 
     @staticmethod
-    def move(nodes, chance):
-        """New ports, or those of each other."""
-        if chance.random() < 0.5:
+    def change_addresses(nodes, rng):
+        """Assigns new ports to the nodes or rotates their ports among them, with equal probability."""
+        if rng.random() < 0.5:
             for node in nodes:
                 node.raft_port, node.http_port = Ports.allocate(), Ports.allocate()
         else:
@@ -67,65 +68,68 @@ class Moves(unittest.TestCase):
                 node.raft_port, node.http_port = raft, http
 
 
-class OldCopies(unittest.TestCase):
-    def put_back(self, copy):
-        """`copy(node, to)` copies the directory of a follower, which then learns more and forgets it."""
+class RolledBackDisks(unittest.TestCase):
+    def check_rollback(self, copy):
+        """Checks that a follower catches up after its directory is rolled back to an earlier copy.
+
+        `copy(node, destination)` makes that copy.
+        """
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
             node = next(node for node in cluster.nodes if node is not leader)
-            kept = node.directory + "-kept"
-            copy(node, kept)
+            backup = node.directory + "-kept"
+            copy(node, backup)
             cluster.wait_caught_up()
             for number in range(5):
                 self.assertEqual(leader.put(f"after{number}", "x").status, 200)
             cluster.wait_caught_up()
             node.kill()
             shutil.rmtree(node.directory)
-            shutil.move(kept, node.directory)
+            shutil.move(backup, node.directory)
             node.start()
-            wait_until("told by the leader", lambda: "member has lost data" in leader.stderr())
+            wait_until("detection of the rollback", lambda: "member has lost data" in leader.stderr())
             cluster.wait_voters(3)
             wait_until("caught up",
                        lambda: node.get("after4", "local").status == 200)
 
-    def test_M20_a_copy_from_before_the_last_start_is_taken_back(self):
-        def copy(node, to):
+    def test_M20_a_member_restored_from_before_its_last_restart_catches_up(self):
+        def copy(node, destination):
             node.terminate()
-            shutil.copytree(node.directory, to)
+            shutil.copytree(node.directory, destination)
             node.start()
-        self.put_back(copy)
+        self.check_rollback(copy)
 
-    def test_M20_a_copy_of_a_running_machine_is_taken_back(self):
-        def copy(node, to):
+    def test_M20_a_member_restored_from_a_copy_taken_while_running_catches_up(self):
+        def copy(node, destination):
             node.process.send_signal(signal.SIGSTOP)
-            shutil.copytree(node.directory, to)
+            shutil.copytree(node.directory, destination)
             node.process.send_signal(signal.SIGCONT)
-        self.put_back(copy)
+        self.check_rollback(copy)
 
-    def test_M25_who_was_overruled_begins_anew_and_keeps_what_it_had(self):
-        """No server that a machine meets when it is put back can know what it has confirmed since."""
+    def test_M25_a_diverged_member_rejoins_and_keeps_its_old_data_aside(self):
+        """A rolled-back and a lagging member form a majority that lacks writes the leader has committed."""
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
-            old, away = [node for node in cluster.nodes if node is not leader]
-            kept = old.directory + "-kept"
-            old.process.send_signal(signal.SIGSTOP)
-            shutil.copytree(old.directory, kept)
-            old.process.send_signal(signal.SIGCONT)
-            away.kill()
+            rolled_back, lagging = [node for node in cluster.nodes if node is not leader]
+            backup = rolled_back.directory + "-kept"
+            rolled_back.process.send_signal(signal.SIGSTOP)
+            shutil.copytree(rolled_back.directory, backup)
+            rolled_back.process.send_signal(signal.SIGCONT)
+            lagging.kill()
             for number in range(5):
                 self.assertEqual(leader.put("k", f"confirmed {number}").status, 200)
             leader.process.send_signal(signal.SIGSTOP)
-            old.kill()
-            shutil.rmtree(old.directory)
-            shutil.move(kept, old.directory)
-            old.start()
-            away.start()
-            wait_until("a leader of both", lambda: (away.status() or {}).get("leader"))
-            self.assertEqual(away.put("other", "1").status, 200)
+            rolled_back.kill()
+            shutil.rmtree(rolled_back.directory)
+            shutil.move(backup, rolled_back.directory)
+            rolled_back.start()
+            lagging.start()
+            wait_until("an election by the stale majority", lambda: (lagging.status() or {}).get("leader"))
+            self.assertEqual(lagging.put("other", "1").status, 200)
             leader.process.send_signal(signal.SIGCONT)
-            wait_until("begun anew", lambda: "moved diverged data aside" in leader.stderr())
+            wait_until("detection of the divergence", lambda: "moved diverged data aside" in leader.stderr())
             self.assertIn("log conflicts with committed entries", leader.stderr())
             cluster.wait_voters(3)
             wait_until("caught up", lambda: leader.status() and
@@ -134,12 +138,12 @@ class OldCopies(unittest.TestCase):
             leader.terminate()
             leader.directory = os.path.join(leader.directory, "diverged-1")
             leader.start("-force-new-cluster")
-            wait_until("what it had", lambda: (leader.status() or {}).get("leader") and
+            wait_until("recovery of the diverged data", lambda: (leader.status() or {}).get("leader") and
                        leader.get("k").json() == {"k": "confirmed 4"})
 
 
-class Names(unittest.TestCase):
-    def test_M21_the_name_of_a_living_member_is_refused(self):
+class DuplicateIds(unittest.TestCase):
+    def test_M21_the_id_of_a_running_member_is_rejected(self):
         with Cluster(3) as cluster:
             cluster.start()
             second = Node(cluster, 1)
@@ -152,7 +156,7 @@ class Names(unittest.TestCase):
             cluster.wait_voters(3)
             self.assertEqual(len(cluster.alive()), 3)
 
-    def test_a_clone_does_not_start_beside_the_living_original(self):
+    def test_a_clone_does_not_start_while_the_original_is_running(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
@@ -167,7 +171,7 @@ class Names(unittest.TestCase):
             self.assertEqual(leader.put("a", "1").status, 200)
 
     def clone(self, node):
-        """The machine of `node`, which stands still, copied."""
+        """Pauses `node` and returns a clone with a copy of its directory. The original stays paused."""
         clone = Node(node.cluster, int(node.id[4:]))
         clone.directory += "-clone"
         clone.log_path = lambda kind: f"{clone.directory}.{kind}"
@@ -176,7 +180,7 @@ class Names(unittest.TestCase):
         self.addCleanup(lambda: clone.alive() and clone.kill())
         return clone
 
-    def test_a_clone_that_runs_beside_the_original_ends_it(self):
+    def test_a_paused_original_exits_after_its_clone_has_joined(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
@@ -189,52 +193,52 @@ class Names(unittest.TestCase):
             self.assertIn("this process is superseded", node.stderr())
             self.assertEqual(leader.put("a", "1").status, 200)
 
-    def test_M21_the_machine_that_a_member_has_left_comes_back(self):
+    def test_M21_the_old_copy_of_a_moved_member_is_rejected_until_the_new_one_stops(self):
         with Cluster(3) as cluster:
             leader = cluster.start().wait_leader()
-            left, other = [node for node in cluster.nodes if node is not leader]
+            original, other = [node for node in cluster.nodes if node is not leader]
 
-            def is_known_at(node):
+            def is_voter_at(node):
                 return any(one["http_address"] == http_addresses([node]) and one["role"] == "voter"
                            for one in cluster.members())
 
-            moved = self.clone(left)
-            left.kill()
+            moved = self.clone(original)
+            original.kill()
             moved.start()
-            wait_until("the new address", lambda: is_known_at(moved))
+            wait_until("the new address", lambda: is_voter_at(moved))
             cluster.wait_caught_up()
             other.kill()
-            left.start()
-            wait_until("refused", lambda: "is already running with another copy" in left.stderr())
-            self.assertEqual(leader.put("a", "1").status, 200)  # with the vote of `moved`
+            original.start()
+            wait_until("rejection of the old copy", lambda: "is already running with another copy" in original.stderr())
+            self.assertEqual(leader.put("a", "1").status, 200)  # The quorum includes `moved`.
             self.assertEqual(moved.get("a").status, 200)
             self.assertNotIn("member has lost data", leader.stderr())
 
-            # Now it is all that is left of that member, and knows nothing of the move.
-            left.kill()
+            # Now only the old copy of the member remains, and it has no record of the move.
+            original.kill()
             other.start()
             wait_until("caught up", lambda: other.status() and other.get("a", "local").status == 200)
             moved.kill()
-            left.start()
-            wait_until("the old address", lambda: is_known_at(left))
-            self.assertEqual(left.get("a").status, 200)
+            original.start()
+            wait_until("the old address", lambda: is_voter_at(original))
+            self.assertEqual(original.get("a").status, 200)
 
 
-class Founders(unittest.TestCase):
-    def test_a_founder_that_lost_its_disk_goes_back(self):
+class Bootstrap(unittest.TestCase):
+    def test_a_bootstrap_node_that_lost_its_disk_rejoins(self):
         with Cluster(3) as cluster:
             cluster.start()
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
-            founder = cluster.nodes[0]
-            founder.kill()
-            shutil.rmtree(founder.directory)
-            founder.start()
-            wait_until("the old cluster's key", lambda: founder.status() and
-                       founder.get("a").status == 200)
-            self.assertIn("rejoining the existing cluster", founder.stderr())
+            bootstrap_node = cluster.nodes[0]
+            bootstrap_node.kill()
+            shutil.rmtree(bootstrap_node.directory)
+            bootstrap_node.start()
+            wait_until("the old cluster's key", lambda: bootstrap_node.status() and
+                       bootstrap_node.get("a").status == 200)
+            self.assertIn("rejoining the existing cluster", bootstrap_node.stderr())
             cluster.wait_voters(3)
 
-    def test_the_same_peers_on_every_node_found_one_cluster(self):
+    def test_the_same_peer_list_bootstraps_one_cluster_in_any_start_order(self):
         for order in itertools.permutations(range(3)):
             with self.subTest(order=order), Cluster(3) as cluster:
                 peers = http_addresses(cluster.nodes)
@@ -243,7 +247,7 @@ class Founders(unittest.TestCase):
                 cluster.wait_voters(3)
                 self.assertEqual(len({node.status()["cluster"] for node in cluster.nodes}), 1)
 
-    def test_one_goes_on_by_a_line_of_its_file_and_the_others_come_back(self):
+    def test_a_cluster_forced_in_the_config_file_is_joined_by_wiped_nodes(self):
         with Cluster(3) as cluster:
             peers = http_addresses(cluster.nodes)
             for node in cluster.nodes:
@@ -265,7 +269,7 @@ class Founders(unittest.TestCase):
             cluster.wait_voters(3)
             self.assertEqual(cluster.nodes[0].get("a").json(), {"a": "1"})
 
-    def test_a_new_cluster_is_forced_once(self):
+    def test_force_new_cluster_takes_effect_only_once(self):
         with Cluster(1) as cluster:
             node = cluster.nodes[0].start()
             cluster.wait_leader()

@@ -1,3 +1,5 @@
+"""Tests transactions, conditional writes, range reads, watches and the MVCC history on real nodes."""
+
 import json
 import subprocess
 import tempfile
@@ -8,26 +10,24 @@ from harness import Cluster, graftd, wait_until
 
 
 class Keys(unittest.TestCase):
-    """Transactions, conditions, listings and the past, on real nodes."""
-
     def setUp(self):
         self.cluster = Cluster(3)
         self.addCleanup(self.cluster.__exit__, None, None, None)
         self.cluster.start()
         self.nodes = self.cluster.nodes
 
-    def test_H1_of_many_who_count_up_nobody_overwrites_another(self):
-        each, clients = 15, 4
+    def test_H1_concurrent_conditional_increments_lose_no_update(self):
+        increments, clients = 15, 4
         self.nodes[0].request("PUT", "/v1/kv/count", "0")
 
         def count(node):
-            done = 0
-            while done < each:
-                now = node.request("GET", "/v1/kv/count")
-                put = node.request("PUT", "/v1/kv/count", str(int(now.body) + 1),
-                               headers={"If-Match": now.headers["ETag"]})
+            succeeded = 0
+            while succeeded < increments:
+                current = node.request("GET", "/v1/kv/count")
+                put = node.request("PUT", "/v1/kv/count", str(int(current.body) + 1),
+                                   headers={"If-Match": current.headers["ETag"]})
                 self.assertIn(put.status, (200, 412), put.body)
-                done += put.status == 200
+                succeeded += put.status == 200
 
         threads = [threading.Thread(target=count, args=(self.nodes[i % 3],))
                    for i in range(clients)]
@@ -36,38 +36,39 @@ class Keys(unittest.TestCase):
         for thread in threads:
             thread.join()
         self.assertEqual(self.nodes[1].request("GET", "/v1/kv/count").body,
-                         str(each * clients).encode())
+                         str(increments * clients).encode())
 
-    def test_H3_the_past_is_the_same_on_every_member_also_after_restarts(self):
+    def test_H3_old_revisions_are_the_same_on_every_member_and_survive_restarts(self):
         client = self.cluster.client
         client("put", "app/a", "1", "app/b", "1")
         change = {"if": [{"key": "app/a", "version": 1}],
                   "then": [{"put": "app/a", "value": "2"}, {"delete": "app/b"}]}
-        told = client("txn", stdin=json.dumps(change).encode())
-        self.assertEqual(told.returncode, 0, told.stderr)
-        then = json.loads(told.stdout)["revision"]
+        result = client("txn", stdin=json.dumps(change).encode())
+        self.assertEqual(result.returncode, 0, result.stderr)
+        revision = json.loads(result.stdout)["revision"]
         self.assertEqual(client("txn", stdin=json.dumps(change).encode()).returncode, 1)
         for number in range(30):
             client("put", "app/a", f"later {number}")
-        wanted = b"app/a\t2\n"
+        expected = b"app/a\t2\n"
 
-        def past(node):
-            return node.client("get", "-prefix", "-revision", str(then), "-local", "app/").stdout
+        def read_old_revision(node):
+            return node.client("get", "-prefix", "-revision", str(revision), "-local", "app/").stdout
 
         for node in self.nodes:
-            wait_until("the past", lambda node=node: past(node) == wanted)
+            wait_until("a read of the old revision", lambda node=node: read_old_revision(node) == expected)
         for node in self.nodes:
             node.kill()
         for node in self.nodes:
             node.start()
         for node in self.nodes:
-            wait_until("the past after a restart", lambda node=node: past(node) == wanted)
+            wait_until("a read of the old revision after a restart",
+                       lambda node=node: read_old_revision(node) == expected)
         self.assertEqual(client("ls").stdout, b"app/a\n")
         self.assertEqual(client("del", "-prefix", "app/").stdout, b"1 deleted\n")
         self.assertEqual(client("ls").stdout, b"")
-        self.assertEqual(past(self.nodes[0]), wanted)
+        self.assertEqual(read_old_revision(self.nodes[0]), expected)
 
-    def test_H6_who_watches_sees_each_revision_once_whatever_happens_to_the_nodes(self):
+    def test_H6_a_watch_delivers_each_revision_once_while_leaders_are_killed(self):
         writes, watchers = 150, []
         self.nodes[0].request("PUT", "/v1/kv/w/0", "0", headers={"If-None-Match": "*"})
         first = int(self.nodes[0].request("GET", "/v1/kv/w/0").headers["X-Graftd-Revision"])
@@ -77,20 +78,20 @@ class Keys(unittest.TestCase):
                 [graftd(), "client", "-endpoints",
                  ",".join(f"127.0.0.1:{one.http_port}" for one in [node, *others]), "-o", "json",
                  "watch", "-prefix", "-since", str(first), "w/"], stdout=subprocess.PIPE))
-        trouble = threading.Thread(target=self.cluster.kill_leaders, args=(4, 0.8))
-        trouble.start()
+        killer = threading.Thread(target=self.cluster.kill_leaders, args=(4, 0.8))
+        killer.start()
         for number in range(writes):
-            told = self.cluster.client("put", f"w/{number % 7}", str(number))
-            self.assertEqual(told.returncode, 0, told.stderr)
-        trouble.join()
+            result = self.cluster.client("put", f"w/{number % 7}", str(number))
+            self.assertEqual(result.returncode, 0, result.stderr)
+        killer.join()
         last = f"the end {writes}"
         self.cluster.client("put", "w/end", last)
         for watcher in watchers:
             revisions, values = [], []
             for line in watcher.stdout:
-                seen = json.loads(line)
-                revisions.append(seen["revision"])
-                values += [change["value"] for change in seen["changes"]]
+                event = json.loads(line)
+                revisions.append(event["revision"])
+                values += [change["value"] for change in event["changes"]]
                 if values[-1] == last:
                     break
             watcher.kill()
@@ -109,34 +110,34 @@ class Keys(unittest.TestCase):
                 node.status()["watches"] > 0 for node in self.nodes))
             self.cluster.client("put", "c", "1")
             self.cluster.client("del", "c")
-            wait_until("both", lambda: file.seek(0) or file.read() == "put c 1 1\ndel c  \n")
+            wait_until("the output for both changes", lambda: file.seek(0) or file.read() == "put c 1 1\ndel c  \n")
             watcher.kill()
             watcher.wait()
 
-    def test_no_request_stops_the_cluster_by_deleting_too_much(self):
+    def test_an_oversized_range_delete_is_rejected_and_the_client_splits_it(self):
         for first in range(0, 12_000, 1000):
             pairs = {f"k{number:05}": "" for number in range(first, first + 1000)}
             self.nodes[0].request("POST", "/key", json.dumps(pairs))
-        refused = self.nodes[0].request("DELETE", "/v1/kv?prefix=k")
-        self.assertEqual(refused.status, 400, refused.body)
-        self.assertIn(b"10000 keys can be deleted at once", refused.body)
+        rejected = self.nodes[0].request("DELETE", "/v1/kv?prefix=k")
+        self.assertEqual(rejected.status, 400, rejected.body)
+        self.assertIn(b"10000 keys can be deleted at once", rejected.body)
         self.assertEqual(self.nodes[1].request("DELETE", "/v1/kv?prefix=k&limit=5").json()["results"],
                          [{"deleted": 5}])
         self.assertEqual(self.cluster.client("del", "-prefix", "k").stdout, b"11995 deleted\n")
 
-    def test_more_keys_than_a_page_are_listed_as_they_were_together(self):
+    def test_a_listing_of_several_pages_returns_every_key(self):
         for first in range(0, 3000, 1000):
             pairs = {f"k{number:05}": str(number) for number in range(first, first + 1000)}
             self.nodes[0].request("POST", "/key", json.dumps(pairs))
         listed = self.cluster.client("ls", "k").stdout.decode().split()
         self.assertEqual(listed, [f"k{number:05}" for number in range(3000)])
 
-    def test_a_condition_of_the_command_line(self):
+    def test_conditional_writes_work_on_the_command_line(self):
         client = self.cluster.client
         self.assertEqual(client("put", "-if-absent", "a", "1").returncode, 0)
-        refused = client("put", "-if-absent", "a", "2")
-        self.assertEqual(refused.returncode, 1)
-        self.assertIn(b"nothing was written", refused.stderr)
+        rejected = client("put", "-if-absent", "a", "2")
+        self.assertEqual(rejected.returncode, 1)
+        self.assertIn(b"nothing was written", rejected.stderr)
         revision = json.loads(client("-o", "json", "get", "-prefix", "a").stdout)["mod_revision"]
         self.assertEqual(client("put", "-if-revision", str(revision), "a", "3").returncode, 0)
         self.assertEqual(client("del", "-if-revision", str(revision), "a").returncode, 1)

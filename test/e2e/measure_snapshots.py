@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Measures what snapshots cost: a restart with many keys, writes during a snapshot, a wiped node.
+"""Measures the cost of snapshots: restart time, write latency and the recovery of a wiped node.
 
 Usage: test/e2e/measure_snapshots.py [restart] [latency] [wipe] [--keys N]
-Prints one line a figure. The bounds are those of the issue; noise of other programs counts, so look
-at the figures before believing a verdict.
+Prints each measurement with its target. Other load on the machine affects the results, so the script
+does not pass or fail.
 """
 
 import argparse
@@ -18,7 +18,7 @@ import time
 from harness import EVENTS, Cluster, wait_until
 
 VALUE = "v" * 100
-PAIRS = 1000
+PAIRS_PER_REQUEST = 1000
 
 
 def key(number):
@@ -26,10 +26,10 @@ def key(number):
 
 
 def load(node, keys):
-    """As many keys as asked for, some pairs a request, over one connection."""
+    """Writes `keys` keys in batches over one connection."""
     connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=30)
-    for first in range(0, keys, PAIRS):
-        pairs = {key(number): VALUE for number in range(first, min(first + PAIRS, keys))}
+    for first in range(0, keys, PAIRS_PER_REQUEST):
+        pairs = {key(number): VALUE for number in range(first, min(first + PAIRS_PER_REQUEST, keys))}
         connection.request("POST", "/key?timeout=20s", json.dumps(pairs))
         response = connection.getresponse()
         response.read()
@@ -38,12 +38,12 @@ def load(node, keys):
 
 
 class Writers:
-    """Small writes at a steady rate, each from a thread with a connection of its own."""
+    """A context manager that sends small writes at a steady rate, with one connection per thread."""
 
-    def __init__(self, node, keys, threads=4, pause_s=0.004):
-        self.node, self.keys, self.pause_s = node, keys, pause_s
+    def __init__(self, node, keys, threads=4, interval_s=0.004):
+        self.node, self.keys, self.interval_s = node, keys, interval_s
         self.stop = threading.Event()
-        self.times = []  # (when it began, how long it took)
+        self.times = []  # (monotonic start time, duration in seconds) of each write
         self.failed = 0
         self.threads = [threading.Thread(target=self.run, args=(number,))
                         for number in range(threads)]
@@ -74,18 +74,18 @@ class Writers:
                 self.failed += 1
                 connection.close()
             self.times.append((begin, time.monotonic() - begin))
-            time.sleep(self.pause_s)
+            time.sleep(self.interval_s)
 
 
-def percentile(values, share):
+def percentile(values, fraction):
     ordered = sorted(values)
-    return ordered[min(len(ordered) - 1, int(len(ordered) * share))] if ordered else float("nan")
+    return ordered[min(len(ordered) - 1, int(len(ordered) * fraction))] if ordered else float("nan")
 
 
-def settled(node, behind=40):
-    """Its snapshots have caught up with what was written, up to so many entries."""
+def snapshot_is_recent(node, max_lag=40):
+    """Returns true if the node's latest snapshot is at most `max_lag` entries behind its applied index."""
     status = node.status()
-    return status and status["applied_index"] - status["snapshot_index"] <= behind and status
+    return status and status["applied_index"] - status["snapshot_index"] <= max_lag and status
 
 
 def measure_restart(keys):
@@ -94,30 +94,30 @@ def measure_restart(keys):
         node = cluster.nodes[0].start()
         cluster.wait_leader()
         load(node, keys)
-        wait_until("snapshots", lambda: settled(node, 1000), 300, 0.2)
-        with Writers(node, keys, threads=8, pause_s=0) as writers:
+        wait_until("snapshots", lambda: snapshot_is_recent(node, 1000), 300, 0.2)
+        with Writers(node, keys, threads=8, interval_s=0) as writers:
             wait_until("a log of 16,000 entries",
                        lambda: node.status()["last_index"] - node.status()["first_index"] > 16000, 300, 0.2)
-        wait_until("snapshots", lambda: settled(node, 8192), 300, 0.2)
+        wait_until("snapshots", lambda: snapshot_is_recent(node, 8192), 300, 0.2)
         status = node.status()
         print(f"restart: {status['keys']} keys, {status['last_index'] - status['first_index'] + 1} entries "
-              f"in the log, {status['last_index'] - status['snapshot_index']} of them behind the snapshot, "
+              f"in the log, {status['last_index'] - status['snapshot_index']} of them after the snapshot, "
               f"state.db {os.path.getsize(node.directory + '/state.db') >> 20} MiB, "
               f"{len(writers.times)} single writes")
-        for how in ("kill", "kill", "stop"):
-            if how == "kill":
+        for method in ("kill", "kill", "stop"):
+            if method == "kill":
                 node.process.kill()
-                node.process.wait(60)  # a large write to the disk is finished first
+                node.process.wait(60)  # The kernel first completes a large disk write.
             else:
                 node.terminate(60)
             begin = time.monotonic()
             node.start()
-            wait_until("an answer", lambda: node.status(), 60, 0.005)
-            answered = time.monotonic() - begin
+            wait_until("a status response", lambda: node.status(), 60, 0.005)
+            first_response = time.monotonic() - begin
             wait_until("a linearizable read", lambda: ready(node, keys), 60, 0.005)
-            took = time.monotonic() - begin
-            print(f"restart after {how}: status after {answered:.2f} s, reads and writes after "
-                  f"{took:.2f} s (bound: 2 s), {cpu_seconds(node):.2f} s of a CPU")
+            elapsed = time.monotonic() - begin
+            print(f"restart after {method}: status after {first_response:.2f} s, reads and writes after "
+                  f"{elapsed:.2f} s (bound: 2 s), {cpu_seconds(node):.2f} s of a CPU")
 
 
 def cpu_seconds(node):
@@ -134,37 +134,37 @@ def ready(node, keys):
 
 
 def measure_latency(keys):
-    """Phases with and without a snapshot follow each other, so that both meet the same noise."""
+    """Compares write latency during and between snapshots. The phases alternate, so noise affects both."""
     flags = (*EVENTS, "-snapshot-interval", "4s", "-snapshot-threshold", "1000")
     with Cluster(3, flags) as cluster:
         cluster.start()
         leader = cluster.wait_leader()
         load(leader, keys)
-        wait_until("snapshots", lambda: all(settled(node, 1000) for node in cluster.nodes), 120, 0.2)
+        wait_until("snapshots", lambda: all(snapshot_is_recent(node, 1000) for node in cluster.nodes), 120, 0.2)
         with Writers(leader, keys) as writers:
             time.sleep(60)
         spans = snapshot_spans(cluster.nodes)
-    during, beside = [], []
-    for begin, took in writers.times:
-        inside = any(start - took <= begin <= end for start, end in spans)
-        (during if inside else beside).append(took)
+    during, outside = [], []
+    for begin, elapsed in writers.times:
+        inside = any(start - elapsed <= begin <= end for start, end in spans)
+        (during if inside else outside).append(elapsed)
     print(f"latency: {len(writers.times)} writes, {writers.failed} failed, {len(spans)} snapshots "
           f"of {statistics.mean(end - start for start, end in spans) * 1000:.0f} ms")
-    for name, times in (("beside", beside), ("during", during)):
+    for name, times in (("outside", outside), ("during", during)):
         print(f"latency {name} snapshots: {len(times)} writes, "
               f"p50 {percentile(times, 0.5) * 1000:.2f} ms, "
               f"p99 {percentile(times, 0.99) * 1000:.2f} ms, "
               f"max {max(times, default=0) * 1000:.1f} ms")
-    ratio = percentile(during, 0.99) / percentile(beside, 0.99)
+    ratio = percentile(during, 0.99) / percentile(outside, 0.99)
     print(f"latency: p99 ratio {ratio:.2f} (bound: 2)")
 
 
 def snapshot_spans(nodes):
-    """By the events: from snap.begin to snap.end, on the clock of this process."""
+    """Returns (begin, end) of each snapshot in the nodes' events, converted to time.monotonic()."""
     offset = time.time() - time.monotonic()
     spans = []
     for node in nodes:
-        begun = None
+        begin = None
         with open(node.log_path("out"), encoding="utf-8") as file:
             for line in file:
                 if '"snap.' not in line:
@@ -172,10 +172,10 @@ def snapshot_spans(nodes):
                 event = json.loads(line)
                 at = event["hlc"][0] / 1e6 - offset
                 if event["type"] == "snap.begin":
-                    begun = at
-                elif event["type"] == "snap.end" and begun is not None:
-                    spans.append((begun, at))
-                    begun = None
+                    begin = at
+                elif event["type"] == "snap.end" and begin is not None:
+                    spans.append((begin, at))
+                    begin = None
     return spans
 
 
@@ -186,7 +186,7 @@ def measure_wipe(keys):
         leader = cluster.wait_leader()
         load(leader, keys)
         wiped = next(node for node in cluster.nodes[1:] if node is not leader)
-        wait_until("snapshots", lambda: settled(leader), 120, 0.2)
+        wait_until("snapshots", lambda: snapshot_is_recent(leader), 120, 0.2)
         with Writers(leader, keys) as writers:
             time.sleep(2)
             wiped.process.kill()
@@ -194,31 +194,31 @@ def measure_wipe(keys):
             shutil.rmtree(wiped.directory)
             begin = time.monotonic()
             wiped.start("-join", f"127.0.0.1:{leader.http_port}")
-            wait_until("a learner", lambda: role_of(leader, wiped) == "learner", 60)
-            wait_until("a voter", lambda: role_of(leader, wiped) == "voter", 120)
-            took = time.monotonic() - begin
-            slowest = max(spent for start, spent in writers.times if start >= begin)
+            wait_until("a learner", lambda: member_role(leader, wiped) == "learner", 60)
+            wait_until("a voter", lambda: member_role(leader, wiped) == "voter", 120)
+            elapsed = time.monotonic() - begin
+            slowest = max(duration for start, duration in writers.times if start >= begin)
         cluster.wait_caught_up()
         states = {node.status()["state_hash"] for node in cluster.nodes}
-        print(f"wipe: a voter again after {took:.1f} s (bound: 30 s), {len(writers.times)} writes "
+        print(f"wipe: a voter again after {elapsed:.1f} s (bound: 30 s), {len(writers.times)} writes "
               f"meanwhile, {writers.failed} failed, slowest {slowest * 1000:.0f} ms, "
               f"{'one state' if len(states) == 1 else 'DIFFERENT STATES'}")
 
 
-def role_of(leader, node):
-    answer = leader.request("GET", "/v1/members")
-    members = answer.json()["members"] if answer.status == 200 else []
+def member_role(leader, node):
+    response = leader.request("GET", "/v1/members")
+    members = response.json()["members"] if response.status == 200 else []
     return next((member["role"] for member in members if member["id"] == node.id), "")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("what", nargs="*", choices=("restart", "latency", "wipe", []))
+    parser.add_argument("measurements", nargs="*", choices=("restart", "latency", "wipe", []))
     parser.add_argument("--keys", type=int, default=1_000_000)
-    words = parser.parse_args()
+    options = parser.parse_args()
     measures = {"restart": measure_restart, "latency": measure_latency, "wipe": measure_wipe}
-    for name in words.what or measures:
-        measures[name](words.keys)
+    for name in options.measurements or measures:
+        measures[name](options.keys)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Servers that come, go and are lost."""
+"""Tests adding, promoting and removing members, and recovery from the permanent loss of a quorum."""
 
 import json
 import subprocess
@@ -12,10 +12,10 @@ def member(cluster, node):
 
 
 def incarnations(node):
-    """In the order in which its events told them."""
+    """Returns the incarnations in the node's events, in order of appearance."""
     with open(node.log_path("out"), encoding="utf-8") as file:
-        told = [json.loads(line)["inc"] for line in file if line.endswith("\n")]
-    return [inc for number, inc in enumerate(told) if number == 0 or inc != told[number - 1]]
+        values = [json.loads(line)["inc"] for line in file if line.endswith("\n")]
+    return [inc for number, inc in enumerate(values) if number == 0 or inc != values[number - 1]]
 
 
 class Members(unittest.TestCase):
@@ -26,7 +26,7 @@ class Members(unittest.TestCase):
             cluster.nodes[0].put("user", "kj")
             cluster.nodes.append(learner)
             learner.start("-join", f"127.0.0.1:{cluster.nodes[0].http_port}", "-learner")
-            wait_until("the learner level", lambda: (
+            wait_until("replication to the learner", lambda: (
                 member(cluster, learner) or {}).get("match", 0) > 0)
             cluster.wait_caught_up()
             self.assertEqual(member(cluster, learner)["role"], "learner")
@@ -38,19 +38,19 @@ class Members(unittest.TestCase):
             unknown = cluster.client("members", "promote", "nobody")
             self.assertEqual(unknown.returncode, 1)
 
-    def test_M7_who_is_not_there_is_not_promoted(self):
+    def test_M7_an_unreachable_learner_is_not_promoted(self):
         with Cluster(3) as cluster:
             cluster.start()
             added = cluster.client("members", "add", "ghost", "127.0.0.1:1", "learner")
             self.assertEqual(added.returncode, 0, added.stderr)
-            answer = cluster.nodes[0].request("POST", "/v1/members/ghost/promote?timeout=700ms")
-            self.assertEqual(answer.status, 503, answer.body)
+            response = cluster.nodes[0].request("POST", "/v1/members/ghost/promote?timeout=700ms")
+            self.assertEqual(response.status, 503, response.body)
             voters = sorted(m["id"] for m in cluster.members() if m["role"] == "voter")
             self.assertEqual(voters, ["node0", "node1", "node2"])
             self.assertEqual(cluster.client("members", "remove", "ghost").returncode, 0)
             self.assertEqual(len(cluster.members()), 3)
 
-    def test_M7_a_member_that_takes_long_to_catch_up_is_waited_for(self):
+    def test_M7_a_joiner_that_is_catching_up_outlasts_the_join_timeout(self):
         with Cluster(2) as cluster:
             leader, joiner = cluster.nodes
             leader.start()
@@ -59,27 +59,27 @@ class Members(unittest.TestCase):
             self.assertEqual(chaos(leader, "isolate").returncode, 0)
             cluster.nodes.append(joiner)
             joiner.start("-join", f"127.0.0.1:{leader.http_port}", "-join-timeout", "500ms")
-            wait_until("the end of its patience", lambda: "catching up" in joiner.stderr())
+            wait_until("the join timeout", lambda: "catching up" in joiner.stderr())
             with self.assertRaises(subprocess.TimeoutExpired):
                 joiner.process.wait(2)
             self.assertEqual(member(cluster, joiner)["role"], "learner")
             self.assertEqual(chaos(leader, "clear").returncode, 0)
             wait_until("a voter", lambda: member(cluster, joiner)["role"] == "voter")
 
-    def test_what_would_lose_the_quorum_is_refused(self):
+    def test_a_removal_that_would_lose_the_quorum_is_rejected(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
             first, second = [node for node in cluster.nodes if node is not leader]
             first.kill()
-            wait_until("the loss seen", lambda: not member(cluster, first)["reachable"])
-            answer = leader.request("DELETE", f"/v1/members/{second.id}")
-            self.assertEqual((answer.status, answer.error_code), (409, "conflict"), answer.body)
-            self.assertIn("quorum", answer.json()["error"]["message"])
+            wait_until("detection of the failure", lambda: not member(cluster, first)["reachable"])
+            response = leader.request("DELETE", f"/v1/members/{second.id}")
+            self.assertEqual((response.status, response.error_code), (409, "conflict"), response.body)
+            self.assertIn("quorum", response.json()["error"]["message"])
             self.assertEqual(leader.put("still", "there").status, 200)
             self.assertEqual(leader.request("DELETE", f"/v1/members/{first.id}").status, 200)
 
-    def test_V13_a_removed_node_says_why_and_ends_and_the_leader_stays(self):
+    def test_V13_a_removed_node_logs_the_reason_and_exits_without_an_election(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
@@ -96,7 +96,7 @@ class Members(unittest.TestCase):
             target.start("-join", f"127.0.0.1:{leader.http_port}")
             cluster.wait_voters(3)
 
-    def test_no_name_of_an_event_comes_back_with_a_removed_member(self):
+    def test_a_member_that_rejoins_after_removal_reuses_no_event_id(self):
         with Cluster(3) as cluster, Vizor(cluster.directory) as vizor:
             cluster.flags = [*EVENTS, "-vizor", vizor.url]
             cluster.start()
@@ -109,33 +109,33 @@ class Members(unittest.TestCase):
             cluster.wait_voters(3)
             for number in range(200):
                 self.assertEqual(leader.put(f"key{number}", "there").status, 200)
-            wait_until("events of the second life", lambda: len(incarnations(target)) == 2)
+            wait_until("events of the second incarnation", lambda: len(incarnations(target)) == 2)
             first, second = incarnations(target)
             self.assertLess(first, second)
-            wait_until("them at vizor", lambda: vizor.get_json("/api/checks")["events"] > 400)
+            wait_until("delivery of the events to vizor", lambda: vizor.get_json("/api/checks")["events"] > 400)
             checks = vizor.get_json("/api/checks")
             self.assertNotEqual(checks["verdict"], "violated", checks)
 
-    def test_M2_a_leader_that_removes_itself_answers_and_ends(self):
+    def test_M2_a_leader_that_removes_itself_responds_and_exits(self):
         with Cluster(5) as cluster:
             cluster.start()
-            for left in (4, 3, 2, 1):
+            for remaining in (4, 3, 2, 1):
                 leader = cluster.wait_leader()
-                answer = leader.request("DELETE", f"/v1/members/{leader.id}")
-                self.assertEqual(answer.status, 200, answer.body)
+                response = leader.request("DELETE", f"/v1/members/{leader.id}")
+                self.assertEqual(response.status, 200, response.body)
                 self.assertEqual(leader.process.wait(20), 0)
                 self.assertIn("was removed from cluster", leader.stderr())
                 cluster.nodes.remove(leader)
                 cluster.wait_leader()
-                self.assertEqual(len(cluster.members()), left)
-                self.assertEqual(cluster.nodes[0].put("left", str(left)).status, 200)
+                self.assertEqual(len(cluster.members()), remaining)
+                self.assertEqual(cluster.nodes[0].put("left", str(remaining)).status, 200)
 
-    def test_M17_nodes_that_come_back_under_other_addresses_are_taken_over(self):
+    def test_M17_members_that_restart_with_new_peer_addresses_are_updated(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
             first, second = [node for node in cluster.nodes if node is not leader]
-            # A follower, the leader, and more of them at once than a majority can spare.
+            # Move a follower, then the leader, then a majority at once.
             for moving in ([first], [leader], [first, second]):
                 for node in moving:
                     node.kill()
@@ -149,22 +149,22 @@ class Members(unittest.TestCase):
                 self.assertEqual(first.put("moved", first.id).status, 200)
                 cluster.wait_caught_up()
 
-    def test_M15_a_node_of_another_cluster_stays_there(self):
+    def test_M15_a_member_of_another_cluster_does_not_join(self):
         with Cluster(1) as one, Cluster(1) as other:
             one.start()
             other.start()
-            stranger = other.nodes[0]
-            stranger.terminate()
-            stranger.start("-join", f"127.0.0.1:{one.nodes[0].http_port}")
-            wait_until("told", lambda: "where it stays" in stranger.stderr())
+            outsider = other.nodes[0]
+            outsider.terminate()
+            outsider.start("-join", f"127.0.0.1:{one.nodes[0].http_port}")
+            wait_until("the warning about the other cluster", lambda: "where it stays" in outsider.stderr())
             other.wait_leader()
-            self.assertEqual(stranger.put("a", "1").status, 200)
+            self.assertEqual(outsider.put("a", "1").status, 200)
             self.assertEqual(len(one.members()), 1)
             self.assertEqual(one.nodes[0].get("a").status, 404)
 
 
 class LostQuorum(unittest.TestCase):
-    def test_the_last_node_goes_on_alone_and_the_others_come_back_as_new(self):
+    def test_the_last_node_forces_a_new_cluster_and_the_others_join_as_new_members(self):
         with Cluster(3) as cluster:
             cluster.start()
             cluster.nodes[0].put("user", "kj")
@@ -177,14 +177,14 @@ class LostQuorum(unittest.TestCase):
             for node in cluster.nodes:
                 node.kill()
             survivor.start("-force-new-cluster")
-            wait_until("a leader of one", survivor.is_leader)
+            wait_until("leadership of the survivor", survivor.is_leader)
             self.assertEqual(survivor.get("user").json(), {"user": "kj"})
             self.assertEqual(survivor.put("user", "kj2").status, 200)
             self.assertNotEqual(survivor.status()["cluster"], old)
             self.assertIn("writes not replicated to this node are lost", survivor.stderr())
             lost.start()
             also_lost.start()
-            wait_until("the old ones find each other", lambda: any(
+            wait_until("an election in the old cluster", lambda: any(
                 node.is_leader() for node in (lost, also_lost)))
             self.assertEqual(lost.get("user").json(), {"user": "kj"})
             members = survivor.request("GET", "/v1/members").json()["members"]
@@ -200,7 +200,7 @@ class LostQuorum(unittest.TestCase):
             survivor.start()
             cluster.wait_leader()
 
-    def test_it_needs_a_directory_that_was_a_member(self):
+    def test_force_new_cluster_needs_existing_node_data(self):
         with Cluster(1) as cluster:
             node = cluster.nodes[0]
             node.start("-force-new-cluster")

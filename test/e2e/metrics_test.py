@@ -1,3 +1,5 @@
+"""Tests the Prometheus metrics, and the alert rules and dashboard in container/monitoring."""
+
 import json
 import os
 import re
@@ -9,11 +11,11 @@ import unittest
 from harness import REPOSITORY, Cluster, Vizor, request, run_client, serial
 
 MONITORING = os.path.join(REPOSITORY, "container", "monitoring")
-PAGE = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
+MONITORING_DOC = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
 
 
 def promtool(*arguments, stdin=""):
-    """What it complains of; nothing when all is well."""
+    """Runs promtool and returns its error output, or "" if it succeeds without warnings."""
     program = shutil.which("promtool")
     if program is None:
         raise unittest.SkipTest("promtool is missing: apt-get install prometheus")
@@ -28,19 +30,19 @@ def read(path):
 
 
 def metrics_of(node):
-    answer = node.request("GET", "/metrics")
-    assert answer.status == 200 and answer.headers["Content-Type"].startswith("text/plain")
-    return answer.body.decode()
+    response = node.request("GET", "/metrics")
+    assert response.status == 200 and response.headers["Content-Type"].startswith("text/plain")
+    return response.body.decode()
 
 
 def samples(text, name):
-    """By labels, which stand there as text."""
+    """Returns the samples of metric `name` as {label text: value}. The key is "" without labels."""
     pattern = re.compile(rf"^{name}(?:\{{(.*)\}})? (\S+)$", re.MULTILINE)
     return {labels or "": float(value) for labels, value in pattern.findall(text)}
 
 
-def median_of(text, name):
-    """The ends of the bucket that holds it, and the value that Prometheus takes it for."""
+def histogram_median(text, name):
+    """Returns the lower and upper bound of the median's bucket, and the median as Prometheus estimates it."""
     below, counted = 0.0, 0.0
     buckets = samples(text, name + "_bucket")
     half = max(buckets.values()) / 2
@@ -49,36 +51,36 @@ def median_of(text, name):
         if count >= half:
             return below, end, below + (end - below) * (half - counted) / (count - counted)
         below, counted = end, count
-    raise AssertionError("a histogram ends with all that it has")
+    raise AssertionError("no bucket contains the median")
 
 
 class Metrics(unittest.TestCase):
-    """What Prometheus gets from a cluster."""
+    """Tests the /metrics endpoints of nodes and vizor."""
 
     @serial
-    def test_writes_take_as_long_as_their_clients_say(self):
+    def test_the_write_duration_histogram_matches_the_latency_that_clients_measure(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
-            # As with a disk that takes 3 ms: what this machine makes all processes wait for a processor,
-            # which only the client sees, is small beside it.
+            # Add 3 ms to each write, as a slow disk would. CPU scheduling delays, which only the client
+            # measures, are then small in comparison.
             for peer in cluster.nodes:
                 if peer is not leader:
                     fault = {"peer": peer.id, "direction": "out", "delay_ns": 3_000_000}
-                    answer = leader.request("PUT", f"/chaos/links/slow-{peer.id}", json.dumps(fault))
-                    self.assertEqual(answer.status // 100, 2, answer.body)
+                    response = leader.request("PUT", f"/chaos/links/slow-{peer.id}", json.dumps(fault))
+                    self.assertEqual(response.status // 100, 2, response.body)
             before = samples(metrics_of(leader), "graftd_write_duration_seconds_count")[""]
             self.assertEqual(before, 0)
-            told = run_client("-endpoints", f"127.0.0.1:{leader.http_port}", "-o", "json", "bench",
-                              "-connections", "8", "-count", "1000", "-keep")
-            bench = json.loads(told.stdout)
+            result = run_client("-endpoints", f"127.0.0.1:{leader.http_port}", "-o", "json", "bench",
+                                "-connections", "8", "-count", "1000", "-keep")
+            bench = json.loads(result.stdout)
             self.assertEqual(bench["errors"], {})
             text = metrics_of(leader)
             count = samples(text, "graftd_write_duration_seconds_count")[""]
             self.assertEqual(count, bench["writes"]["count"])
             mean_us = samples(text, "graftd_write_duration_seconds_sum")[""] / count * 1e6
             self.assertAlmostEqual(mean_us / bench["writes"]["mean_us"], 1, delta=0.1)
-            begin, end, median = median_of(text, "graftd_write_duration_seconds")
+            begin, end, median = histogram_median(text, "graftd_write_duration_seconds")
             median_s = bench["writes"]["p50_us"] / 1e6
             self.assertTrue(begin <= median_s <= end or abs(median / median_s - 1) < 0.1,
                             f"{median_s} s; the histogram has it between {begin} and {end}")
@@ -87,7 +89,7 @@ class Metrics(unittest.TestCase):
                       and "/chaos" not in labels and 'status="2xx"' in labels]
             self.assertIn(count, writes)
 
-    def test_all_of_a_cluster_is_what_prometheus_expects(self):
+    def test_all_metrics_pass_promtool_and_reflect_the_cluster(self):
         with Cluster(3, flags=["-http-threads", "1"]) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
@@ -107,35 +109,35 @@ class Metrics(unittest.TestCase):
             with Vizor(cluster.directory, "serve") as vizor:
                 text = request(vizor.port, "GET", "/metrics").body.decode()
                 self.assertEqual(promtool("check", "metrics", stdin=text), "")
-                told = set(re.findall("^# TYPE (graftd_vizor_[a-z_]+) ", text, re.MULTILINE))
-                shown = set(re.findall(r"^\| `(graftd_vizor_[a-z_]+)`", read(PAGE), re.MULTILINE))
-                self.assertEqual(shown - told, {"graftd_vizor_store_bytes",
-                                                "graftd_vizor_store_lost_total"})
-                self.assertEqual(told - shown, set())
+                exported = set(re.findall("^# TYPE (graftd_vizor_[a-z_]+) ", text, re.MULTILINE))
+                documented = set(re.findall(r"^\| `(graftd_vizor_[a-z_]+)`", read(MONITORING_DOC), re.MULTILINE))
+                self.assertEqual(documented - exported, {"graftd_vizor_store_bytes",
+                                                         "graftd_vizor_store_lost_total"})
+                self.assertEqual(exported - documented, set())
 
 
-class Watching(unittest.TestCase):
-    """What container/monitoring has for Prometheus and Grafana."""
+class MonitoringFiles(unittest.TestCase):
+    """Tests the Prometheus and Grafana files in container/monitoring."""
 
-    def test_alert_rules_hold_and_lead_to_advice(self):
+    def test_alert_rules_are_valid_and_link_to_runbooks(self):
         rules = os.path.join(MONITORING, "alerts.yml")
-        text, page = read(rules), read(PAGE)
+        text, document = read(rules), read(MONITORING_DOC)
         alerts = re.findall(r"- alert: (\w+)", text)
         self.assertEqual(len(alerts), 10)
-        self.assertEqual(re.findall(r"^### (Graftd\w+)$", page, re.MULTILINE), alerts)
+        self.assertEqual(re.findall(r"^### (Graftd\w+)$", document, re.MULTILINE), alerts)
         self.assertEqual(re.findall(r"runbook: docs/operations/monitoring\.md#(\w+)", text),
                          [alert.lower() for alert in alerts])
-        self.check_names(" ".join(re.findall(r"expr: (.*?)\n +(?:for|labels):", text, re.DOTALL)))
+        self.check_metric_names(" ".join(re.findall(r"expr: (.*?)\n +(?:for|labels):", text, re.DOTALL)))
         self.assertEqual(promtool("check", "rules", rules), "")
         self.assertEqual(promtool("check", "config", os.path.join(MONITORING, "prometheus.yml")), "")
         self.assertEqual(promtool("test", "rules", os.path.join(MONITORING, "alerts_test.yml")), "")
 
-    def test_the_dashboard_asks_for_what_there_is(self):
+    def test_the_dashboard_queries_only_existing_metrics(self):
         dashboard = json.loads(read(os.path.join(MONITORING, "grafana.json")))
         queries = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
         self.assertGreater(len(queries), 20)
-        self.check_names(" ".join(queries))
-        # Prometheus reads them as it would those of a rule.
+        self.check_metric_names(" ".join(queries))
+        # Wrap the queries in recording rules so that promtool checks their syntax.
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
             json.dump({"groups": [{"name": "dashboard", "rules": [
                 {"record": f"panel:{number}", "expr": query.replace("$__rate_interval", "1m")}
@@ -143,10 +145,13 @@ class Watching(unittest.TestCase):
             file.flush()
             self.assertEqual(promtool("check", "rules", file.name), "")
 
-    def check_names(self, queries):
-        """test/cmd/node/metrics_test.cpp sees to it that the page has those that there are."""
-        there_are = set(re.findall(r"^\| `((?:graftd|process)_[a-z_]+)`", read(PAGE), re.MULTILINE))
-        asked = set(re.findall(r"\b(?:graftd|process)_[a-z_]+", queries))
-        asked = {re.sub("_(bucket|sum|count)$", "", name) for name in asked}
-        self.assertGreater(len(asked), 8)
-        self.assertEqual(asked - there_are, set())
+    def check_metric_names(self, queries):
+        """Asserts that the queries use only documented metrics.
+
+        test/cmd/node/metrics_test.cpp checks that the document lists the metrics that exist.
+        """
+        documented = set(re.findall(r"^\| `((?:graftd|process)_[a-z_]+)`", read(MONITORING_DOC), re.MULTILINE))
+        queried = set(re.findall(r"\b(?:graftd|process)_[a-z_]+", queries))
+        queried = {re.sub("_(bucket|sum|count)$", "", name) for name in queried}
+        self.assertGreater(len(queried), 8)
+        self.assertEqual(queried - documented, set())

@@ -1,3 +1,5 @@
+"""Tests event output, and that blocked readers and idle clients do not stall a node."""
+
 import json
 import os
 import shutil
@@ -7,11 +9,11 @@ import unittest
 
 from harness import EVENTS, Cluster, Connection, serial, wait_until
 
-ANSWER_S_MAX = 0.5
+LATENCY_S_MAX = 0.5
 
 
 class Output(unittest.TestCase):
-    def test_R9_a_stopped_reader_of_the_events_does_not_stop_the_node(self):
+    def test_R9_a_blocked_reader_of_the_events_does_not_stall_the_node(self):
         with Cluster(1, flags=[*EVENTS, "-trace", "full"]) as cluster:
             node = cluster.nodes[0]
             reader, writer = os.pipe()
@@ -21,18 +23,18 @@ class Output(unittest.TestCase):
                 cluster.wait_leader()
                 slowest = 0.0
                 value = "x" * 2000
-                for i in range(150):  # far more than a pipe holds
+                for i in range(150):  # The events far exceed the pipe's capacity.
                     begin = time.monotonic()
                     self.assertEqual(node.put(f"k{i}", value).status, 200)
                     slowest = max(slowest, time.monotonic() - begin)
-                self.assertLess(slowest, ANSWER_S_MAX)
+                self.assertLess(slowest, LATENCY_S_MAX)
                 self.assertEqual(node.get("k149").json(), {"k149": value})
-                self.check_gap_is_told(node, reader)
+                self.check_lines_are_intact(node, reader)
             finally:
                 os.close(reader)
 
-    def check_gap_is_told(self, node, reader):
-        """Read again: whole lines, each an object, numbers without a hole but told ones."""
+    def check_lines_are_intact(self, node, reader):
+        """Resumes reading and checks that every line is complete JSON of limited size."""
         lines = []
         collector = threading.Thread(target=collect, args=(reader, lines), daemon=True)
         collector.start()
@@ -46,8 +48,8 @@ class Output(unittest.TestCase):
             self.assertLess(len(line), 16384)
             json.loads(line)
 
-    def test_R9_a_stopped_reader_of_stderr_does_not_stop_the_node(self):
-        """Something is written there while nobody reads: a link that is refused."""
+    def test_R9_a_blocked_reader_of_stderr_does_not_stall_the_node(self):
+        """A rejected peer connection makes the node log while its stderr pipe is full."""
         with Cluster(3) as cluster:
             cluster.start()
             node, other = cluster.nodes[:2]
@@ -56,13 +58,13 @@ class Output(unittest.TestCase):
             try:
                 node.start(stderr=writer)
                 cluster.wait_leader()
-                fill(writer)
+                fill_pipe(writer)
                 other.kill()
                 shutil.rmtree(other.directory)
-                other.start()  # a cluster of its own, which knocks at nobody but is called
+                other.start()  # The node bootstraps a new cluster, and the old members still connect to it.
                 end = time.monotonic() + 3
                 while time.monotonic() < end:
-                    self.assertIsNotNone(node.status(), "the node does not answer")
+                    self.assertIsNotNone(node.status(), "the node does not respond")
                     time.sleep(0.05)
                 self.assertEqual(node.terminate(), 0)
             finally:
@@ -97,23 +99,23 @@ class Output(unittest.TestCase):
 
 
 @serial
-class Silence(unittest.TestCase):
-    def test_a_client_that_sends_nothing_does_not_hold_up_others(self):
+class IdleClients(unittest.TestCase):
+    def test_idle_connections_do_not_delay_other_clients(self):
         with Cluster(1) as cluster:
             node = cluster.start().nodes[0]
-            silent = [Connection(node.http_port) for _ in range(50)]
-            for connection in silent:
+            idle = [Connection(node.http_port) for _ in range(50)]
+            for connection in idle:
                 connection.http.connect()
             begin = time.monotonic()
             self.assertEqual(node.put("user", "kj").status, 200)
-            self.assertLess(time.monotonic() - begin, ANSWER_S_MAX)
-            wait_until("the node to answer", lambda: node.status() is not None)
-            for connection in silent:
+            self.assertLess(time.monotonic() - begin, LATENCY_S_MAX)
+            wait_until("a status response", lambda: node.status() is not None)
+            for connection in idle:
                 connection.close()
 
 
-def fill(pipe):
-    """The node shares it, so it has to be left as blocking as it was."""
+def fill_pipe(pipe):
+    """Fills the pipe, then restores blocking mode because the node shares the file description."""
     os.set_blocking(pipe, False)
     try:
         while True:

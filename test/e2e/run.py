@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""End-to-end tests with real processes on loopback; Python's standard library only.
+"""Runs the end-to-end tests, which start real processes on loopback. Needs only the standard library.
 
 Usage: test/e2e/run.py [--graftd PATH] [--list] [NAME...]    NAME: part of a test's name
-Tests that measure time run alone, the others a few at once.
+Tests marked @serial run one at a time, after the others have run in parallel.
 """
 
 import argparse
@@ -17,14 +17,14 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import harness  # noqa: E402
 
-AT_ONCE = 3
+PARALLEL_TESTS = 3
 
 
 def all_tests():
     names = sorted(name[:-3] for name in os.listdir(HERE)
                    if name.endswith("_test.py"))
-    for folder in ("model", "secure"):
-        names += sorted(f"{folder}.{name[:-3]}" for name in os.listdir(os.path.join(HERE, folder))
+    for directory in ("model", "secure"):
+        names += sorted(f"{directory}.{name[:-3]}" for name in os.listdir(os.path.join(HERE, directory))
                         if name.endswith("_test.py"))
     suite = unittest.TestSuite()
     for name in names:
@@ -50,19 +50,20 @@ def runs_alone(test):
 
 
 def run_one(test):
+    """Runs and reports one test. Returns its outcome and the tracebacks of its failures."""
     result = unittest.TestResult()
     begin = time.monotonic()
     test.run(result)
-    verdict = "ok"
+    outcome = "ok"
     text = ""
     if result.skipped:
-        verdict = "skipped: " + result.skipped[0][1]
+        outcome = "skipped: " + result.skipped[0][1]
     if result.failures or result.errors:
-        verdict = "FAILED"
+        outcome = "FAILED"
         text = "\n".join(trace for _, trace in result.failures + result.errors)
-    print(f"{verdict:8} {short_name(test)} ({time.monotonic() - begin:.1f} s)\n{text}", end="",
+    print(f"{outcome:8} {short_name(test)} ({time.monotonic() - begin:.1f} s)\n{text}", end="",
           flush=True)
-    return verdict, text
+    return outcome, text
 
 
 def main():
@@ -80,24 +81,24 @@ def main():
         print("\n".join(short_name(test) for test in tests))
         return 0
     if not os.access(harness.graftd(), os.X_OK):
-        print(f"there is no program {harness.graftd()}: build it, or say where with --graftd")
+        print(f"{harness.graftd()} is not an executable: build it, or pass its path with --graftd")
         return 2
     if not tests:
         print("no test has that name; --list prints them")
         return 2
-    together = [test for test in tests if not runs_alone(test)]
-    alone = [test for test in tests if runs_alone(test)]
-    with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
-        ended = list(pool.map(run_one, together))
-    ended += [run_one(test) for test in alone]
-    verdicts = [verdict for verdict, _ in ended]
-    failed = verdicts.count("FAILED")
-    # Once more at the end, which is what a log that was cut still has.
-    for test, (verdict, text) in zip(together + alone, ended):
-        if verdict == "FAILED":
+    parallel = [test for test in tests if not runs_alone(test)]
+    serial = [test for test in tests if runs_alone(test)]
+    with concurrent.futures.ThreadPoolExecutor(PARALLEL_TESTS) as pool:
+        results = list(pool.map(run_one, parallel))
+    results += [run_one(test) for test in serial]
+    outcomes = [outcome for outcome, _ in results]
+    failed = outcomes.count("FAILED")
+    # Repeat the failures at the end, so that they appear in a log of which only the tail is kept.
+    for test, (outcome, text) in zip(parallel + serial, results):
+        if outcome == "FAILED":
             print(f"\n{short_name(test)} failed:\n{text[-1500:]}", end="")
-    skipped = sum(verdict.startswith("skipped") for verdict in verdicts)
-    print(f"e2e: {len(verdicts) - failed - skipped} passed, {failed} failed, {skipped} skipped")
+    skipped = sum(outcome.startswith("skipped") for outcome in outcomes)
+    print(f"e2e: {len(outcomes) - failed - skipped} passed, {failed} failed, {skipped} skipped")
     return 1 if failed else 0
 
 

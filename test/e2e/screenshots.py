@@ -1,5 +1,7 @@
-"""Takes the pictures of the README: the page of a real cluster under load whose leader is killed.
-scripts/screenshots.sh runs this."""
+"""Takes the README's screenshots of the web UI while the leader of a real cluster is killed under load.
+
+scripts/screenshots.sh runs this script.
+"""
 
 import os
 import subprocess
@@ -7,17 +9,17 @@ import subprocess
 import harness
 from harness import Cluster, Vizor, wait_until
 
-PAGE = os.path.join(harness.REPOSITORY, "test", "e2e", "ui", "screenshots.mjs")
+BROWSER_SCRIPT = os.path.join(harness.REPOSITORY, "test", "e2e", "ui", "screenshots.mjs")
 TOOLS = os.path.join(harness.REPOSITORY, "viz", "ui", "test", "run.sh")
-PICTURES = ("page.png", "page-dark.png")
-# Each client repeats what was not answered, and tells the page how long that took.
+IMAGES = ("page.png", "page-dark.png")
+# With -sessions, the clients retry failed writes and report the resulting latency to vizor.
 LOAD = ("-rate", "100", "-connections", "8", "-keys", "100", "-sessions", "-warm-up", "0s",
         "-duration", "60s")
 WRITES_BEFORE = 300
 
 
 def start_in_order(cluster):
-    """One after the other, so that the page has them in the order of their names."""
+    """Starts the nodes one at a time, so that the web UI lists them in the order of their names."""
     cluster.nodes[0].start()
     cluster.wait_leader()
     for count, node in enumerate(cluster.nodes[1:], 2):
@@ -25,42 +27,42 @@ def start_in_order(cluster):
         cluster.wait_voters(count)
 
 
-def write_on(cluster, vizor):
-    """A client that writes until it is ended."""
+def start_load(cluster, vizor):
+    """Starts a benchmark client and returns its process. The caller must stop it."""
     return subprocess.Popen(
         [harness.graftd(), "client", "bench", "-endpoints", cluster.endpoints(), "-vizor",
          vizor.url, *LOAD], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL, env=harness.clean_environment())
 
 
-def take(directory):
-    """Writes them there."""
+def capture(directory):
+    """Writes the files named in IMAGES to `directory`."""
     subprocess.run([TOOLS, "--install"], stdin=subprocess.DEVNULL, check=True, timeout=120)
     with Cluster(3) as cluster, Vizor(cluster.directory) as vizor:
         cluster.flags = ["-vizor", vizor.url, "-trace", "full"]
         start_in_order(cluster)
-        client = write_on(cluster, vizor)
+        client = start_load(cluster, vizor)
         try:
             leader = cluster.wait_leader()
             wait_until("enough writes", lambda: leader.status()["commit_index"] > WRITES_BEFORE)
-            subprocess.run(["node", PAGE, vizor.url + "/", str(leader.process.pid), directory],
+            subprocess.run(["node", BROWSER_SCRIPT, vizor.url + "/", str(leader.process.pid), directory],
                            stdin=subprocess.DEVNULL, timeout=60, check=True)
         finally:
             client.kill()
             client.wait(10)
 
 
-def pack(picture):
-    """Without a loss: letters have few colours, and need no filter."""
-    subprocess.run(["zopflipng", "-y", "-q", "--filters=0", picture, picture],
+def compress(image):
+    """Recompresses a PNG losslessly. Text has few colors and compresses best without a filter."""
+    subprocess.run(["zopflipng", "-y", "-q", "--filters=0", image, image],
                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=120, check=True)
 
 
 def main():
     directory = os.path.join(harness.REPOSITORY, "docs")
-    take(directory)
-    for name in PICTURES:
-        pack(os.path.join(directory, name))
+    capture(directory)
+    for name in IMAGES:
+        compress(os.path.join(directory, name))
         print(f"docs/{name}: {os.path.getsize(os.path.join(directory, name))} bytes")
 
 

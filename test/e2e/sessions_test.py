@@ -1,4 +1,4 @@
-"""Writes in a session are carried out once, whatever happens to servers and connections."""
+"""Tests that a write in a client session is applied exactly once despite retries and failures."""
 
 import http.client
 import json
@@ -13,6 +13,7 @@ KILLS = 4
 
 
 def put_in_session(port, key, pairs, timeout=3.0):
+    """Writes `pairs` with `key` as the Idempotency-Key. Returns (status, body, revision header)."""
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
     try:
         connection.request("POST", "/key?timeout=2s", json.dumps(pairs),
@@ -25,17 +26,17 @@ def put_in_session(port, key, pairs, timeout=3.0):
         connection.close()
 
 
-class Retrier(threading.Thread):
-    """Writes until it is told the outcome, and now and then once more after that."""
+class RetryingClient(threading.Thread):
+    """Retries each write until it succeeds, and repeats some writes after they have succeeded."""
 
     def __init__(self, cluster, name, stop):
         super().__init__(daemon=True)
         self.cluster = cluster
         self.name = name
         self.stop = stop
-        self.done = {}  # sequence -> the index it was told
+        self.revisions = {}  # {sequence number: revision in the response}
         self.attempts = 0
-        self.others = []  # answers that make no sense
+        self.unexpected = []  # Responses that violate the session guarantees.
 
     def run(self):
         sequence = 0
@@ -45,37 +46,37 @@ class Retrier(threading.Thread):
             time.sleep(0.002)
 
     def write(self, sequence):
-        left_after_answer = sequence % 3  # as if so many answers had been lost
-        for turn in range(2000):
-            node = self.cluster.nodes[(sequence + turn) % len(self.cluster.nodes)]
+        repeats_left = sequence % 3  # Simulates this many lost responses.
+        for attempt in range(2000):
+            node = self.cluster.nodes[(sequence + attempt) % len(self.cluster.nodes)]
             self.attempts += 1
             try:
-                status, body, index = put_in_session(
+                status, body, revision = put_in_session(
                     node.http_port, f"{self.name}:{sequence}",
                     {f"{self.name}-{sequence}": str(sequence), f"{self.name}-last": str(sequence)})
             except OSError:
                 time.sleep(0.01)
                 continue
             if status == 200:
-                if self.done.setdefault(sequence, index) != index:
-                    self.others.append((sequence, self.done[sequence], index))
-                if left_after_answer == 0:
+                if self.revisions.setdefault(sequence, revision) != revision:
+                    self.unexpected.append((sequence, self.revisions[sequence], revision))
+                if repeats_left == 0:
                     return
-                left_after_answer -= 1
+                repeats_left -= 1
             elif status not in (429, 503, 504):
-                self.others.append((sequence, status, body))
+                self.unexpected.append((sequence, status, body))
                 return
-        self.others.append((sequence, "never answered"))
+        self.unexpected.append((sequence, "no response"))
 
 
 class Sessions(unittest.TestCase):
-    def test_K1_a_repeated_write_is_carried_out_once(self):
+    def test_K1_a_repeated_write_is_applied_once(self):
         with Cluster(3) as cluster:
             cluster.start()
-            told = [put_in_session(node.http_port, "c:1", {"k": "1"})
-                    for node in cluster.nodes + cluster.nodes]
-            self.assertEqual({status for status, _, _ in told}, {200})
-            self.assertEqual(len({index for _, _, index in told}), 1, told)
+            result = [put_in_session(node.http_port, "c:1", {"k": "1"})
+                      for node in cluster.nodes + cluster.nodes]
+            self.assertEqual({status for status, _, _ in result}, {200})
+            self.assertEqual(len({revision for _, _, revision in result}), 1, result)
             put_in_session(cluster.nodes[0].http_port, "c:2", {"k": "2"})
             put_in_session(cluster.nodes[1].http_port, "c:1", {"k": "1"})
             self.assertEqual(cluster.nodes[2].get("k").json(), {"k": "2"})
@@ -91,7 +92,7 @@ class Sessions(unittest.TestCase):
             self.assertEqual(old[0], 409, old)
             self.assertEqual(cluster.nodes[1].get("k").json(), {"k": "4"})
 
-    def test_K4_a_repeated_write_is_known_after_all_nodes_restarted(self):
+    def test_K4_a_repeated_write_is_deduplicated_after_all_nodes_restart(self):
         with Cluster(3) as cluster:
             cluster.start()
             first = put_in_session(cluster.nodes[0].http_port, "c:1", {"k": "1"})
@@ -105,22 +106,22 @@ class Sessions(unittest.TestCase):
             self.assertEqual((again[0], again[2]), (200, first[2]))
             self.assertEqual(cluster.nodes[0].get("k").json(), {"k": "2"})
 
-    def test_K6_a_session_that_ended_is_told_so(self):
+    def test_K6_a_write_in_an_evicted_session_is_rejected(self):
         with Cluster(1, flags=["-sessions-max", "2"]) as cluster:
             node = cluster.start().nodes[0]
             for client in ("a", "b", "c"):
-                told = put_in_session(node.http_port, f"{client}:1", {"k": client})
-                self.assertEqual(told[0], 200, told)
-            ended = put_in_session(node.http_port, "a:1", {"k": "a"})
-            self.assertEqual(ended[0], 409, ended)
-            self.assertIn(b"has expired or was evicted", ended[1])
+                result = put_in_session(node.http_port, f"{client}:1", {"k": client})
+                self.assertEqual(result[0], 200, result)
+            evicted = put_in_session(node.http_port, "a:1", {"k": "a"})
+            self.assertEqual(evicted[0], 409, evicted)
+            self.assertIn(b"has expired or was evicted", evicted[1])
             self.assertEqual(node.get("k").json(), {"k": "c"})
 
-    def test_K1_every_write_exactly_once_while_leaders_are_killed(self):
+    def test_K1_every_write_is_applied_exactly_once_while_leaders_are_killed(self):
         with Cluster(3) as cluster:
             cluster.start()
             stop = threading.Event()
-            clients = [Retrier(cluster, f"client{i}", stop) for i in range(CLIENTS)]
+            clients = [RetryingClient(cluster, f"client{i}", stop) for i in range(CLIENTS)]
             for client in clients:
                 client.start()
             cluster.kill_leaders(KILLS, every_s=0.7)
@@ -132,26 +133,26 @@ class Sessions(unittest.TestCase):
             self.check(cluster, clients)
 
     def check(self, cluster, clients):
-        writes = sum(len(client.done) for client in clients)
+        writes = sum(len(client.revisions) for client in clients)
         attempts = sum(client.attempts for client in clients)
         print(f"         {writes} writes, {attempts} attempts")
         self.assertGreater(writes, 50)
         self.assertGreater(attempts, writes)
-        indexes = [index for client in clients for index in client.done.values()]
-        self.assertEqual(len(set(indexes)), len(indexes), "two writes at one place")
+        revisions = [revision for client in clients for revision in client.revisions.values()]
+        self.assertEqual(len(set(revisions)), len(revisions), "two writes have the same revision")
         for client in clients:
-            self.assertEqual(client.others, [])
-            for sequence, index in client.done.items():
+            self.assertEqual(client.unexpected, [])
+            for sequence, revision in client.revisions.items():
                 for node in cluster.nodes:
-                    answer = node.request("GET", f"/v1/kv/{client.name}-{sequence}?level=local")
-                    self.assertEqual(answer.body, str(sequence).encode())
+                    response = node.request("GET", f"/v1/kv/{client.name}-{sequence}?level=local")
+                    self.assertEqual(response.body, str(sequence).encode())
                     # A second application would have moved the key's revision.
-                    self.assertEqual(answer.headers["X-Graftd-Revision"], index)
+                    self.assertEqual(response.headers["X-Graftd-Revision"], revision)
             # A late repetition of an older write must not have undone the last one.
             last = cluster.nodes[0].get(f"{client.name}-last").json()
-            self.assertEqual(last, {f"{client.name}-last": str(max(client.done))})
+            self.assertEqual(last, {f"{client.name}-last": str(max(client.revisions))})
 
-    def test_the_client_tries_again_until_it_knows(self):
+    def test_the_client_retries_until_the_outcome_is_known(self):
         with Cluster(3) as cluster:
             cluster.start()
             stop = threading.Event()

@@ -1,4 +1,4 @@
-"""What the program prints for shells and for man."""
+"""Tests shell completion and the manual pages."""
 
 import json
 import os
@@ -12,8 +12,9 @@ from harness import clean_environment, graftd, run_graftd
 
 PAGES = ("graftd", "graftd-node", "graftd-client", "graftd-vizor", "graftd-chaos")
 
-# Offers for a line, as bash asks for them: it breaks words at = and :, and replaces the last one.
-ASK_BASH = r"""
+# Prints the completions of a command line. The caller passes the line and its words as bash splits them,
+# which is also at "=" and ":".
+BASH_COMPLETION_SCRIPT = r"""
 source <(graftd completion bash)
 COMP_LINE=$1 COMP_POINT=${#1}
 shift
@@ -33,59 +34,59 @@ def shell(program, script, *words):
     return run.stdout.split("\n")[:-1]
 
 
-def ask_bash(line, *words):
-    return shell("bash", ["-c", ASK_BASH, "bash"], line, *words)
+def bash_completions(line, *words):
+    return shell("bash", ["-c", BASH_COMPLETION_SCRIPT, "bash"], line, *words)
 
 
 class Completion(unittest.TestCase):
-    def test_bash_offers_commands_flags_and_choices(self):
-        self.assertEqual(ask_bash("graftd cl", "graftd", "cl"), ["client"])
-        self.assertIn("-heartbeat", ask_bash("graftd node -h", "graftd", "node", "-h"))
-        self.assertEqual(ask_bash("graftd client -o=", "graftd", "client", "-o", "="),
+    def test_bash_completes_commands_flags_and_choices(self):
+        self.assertEqual(bash_completions("graftd cl", "graftd", "cl"), ["client"])
+        self.assertIn("-heartbeat", bash_completions("graftd node -h", "graftd", "node", "-h"))
+        self.assertEqual(bash_completions("graftd client -o=", "graftd", "client", "-o", "="),
                          ["text", "json", "raw"])
-        self.assertEqual(ask_bash("graftd client -o js", "graftd", "client", "-o", "js"), ["json"])
+        self.assertEqual(bash_completions("graftd client -o js", "graftd", "client", "-o", "js"), ["json"])
 
-    def test_members_are_offered_by_their_names(self):
+    def test_member_ids_are_completed(self):
         with Server(200, MEMBERS) as server:
             host, port = server.endpoint.split(":")
             line = f"graftd client -endpoints {server.endpoint} members remove no"
             self.assertEqual(
-                ask_bash(line, "graftd", "client", "-endpoints", host, ":", port, "members",
-                         "remove", "no"), ["node0", "node1"])
+                bash_completions(line, "graftd", "client", "-endpoints", host, ":", port, "members",
+                                 "remove", "no"), ["node0", "node1"])
 
-    def test_nobody_waits_for_a_cluster_that_is_gone(self):
+    def test_completion_does_not_wait_for_an_unreachable_cluster(self):
         run = run_graftd("__complete", "client", "-endpoints", "127.0.0.1:1", "members", "remove",
                          "", timeout=5)
         self.assertEqual((run.returncode, run.stdout, run.stderr), (0, b"", b""))
 
     @unittest.skipUnless(shutil.which("fish"), "fish is not installed")
-    def test_fish_offers_the_same(self):
+    def test_fish_completes_subcommands(self):
         script = "graftd completion fish | source; complete -C 'graftd client st'"
         self.assertEqual([line.split("\t")[0] for line in shell("fish", ["-c", script])], ["status"])
 
     @unittest.skipUnless(shutil.which("zsh"), "zsh is not installed")
-    def test_zsh_understands_its_script(self):
+    def test_zsh_loads_its_completion_script(self):
         shell("zsh", ["-f", "-c", "autoload -U compinit; compinit -u -D; "
                       "source <(graftd completion zsh); (( $+functions[_graftd] ))"])
 
 
-class Manual(unittest.TestCase):
-    def test_pages_name_every_flag_that_help_names(self):
+class ManualPages(unittest.TestCase):
+    def test_manual_pages_list_every_flag_in_the_help(self):
         for page in PAGES[1:]:
             text = run_graftd("man", page).stdout.decode().replace("\\-", "-")
-            told = run_graftd(page.removeprefix("graftd-"), "--help").stdout.decode()
-            flags = [line.split()[0] for line in told.splitlines() if line.startswith("  -")]
+            help_text = run_graftd(page.removeprefix("graftd-"), "--help").stdout.decode()
+            flags = [line.split()[0] for line in help_text.splitlines() if line.startswith("  -")]
             self.assertEqual([flag for flag in flags if f"\\fB{flag.split('[')[0]}\\fR" not in text],
                              [], page)
 
-    def test_a_page_that_is_not_there_is_refused_with_those_that_are(self):
+    def test_an_unknown_page_is_rejected_with_the_list_of_pages(self):
         run = run_graftd("man", "put")
         self.assertEqual(run.returncode, 2)
         self.assertIn(b"graftd-client", run.stderr)
 
     @unittest.skipUnless(shutil.which("mandoc") or shutil.which("groff"),
                          "neither mandoc nor groff is installed")
-    def test_those_who_format_pages_have_nothing_to_complain_of(self):
+    def test_manual_pages_format_without_warnings(self):
         with tempfile.TemporaryDirectory() as directory:
             for page in PAGES:
                 file = os.path.join(directory, f"{page}.1")

@@ -1,3 +1,5 @@
+"""Tests log compaction, snapshot transfer and recovery from snapshots."""
+
 import json
 import os
 import threading
@@ -14,11 +16,11 @@ VALUE = "v" * 200
 
 
 def write_keys(node, first, count, keys=1000):
-    """Batches of ten pairs a request."""
+    """Writes `count` values, ten per request, cycling through `keys` distinct keys."""
     for start in range(first, first + count, 10):
         pairs = {f"k{number % keys}": f"{number} {VALUE}" for number in range(start, start + 10)}
-        answer = node.request("POST", "/key?timeout=8s", json.dumps(pairs), 9)
-        assert answer.status == 200, answer.body
+        response = node.request("POST", "/key?timeout=8s", json.dumps(pairs), 9)
+        assert response.status == 200, response.body
 
 
 def size_of(node, name):
@@ -26,7 +28,7 @@ def size_of(node, name):
 
 
 class Snapshots(unittest.TestCase):
-    def test_S16_the_log_stays_bounded_and_a_restart_has_everything(self):
+    def test_S16_the_log_stays_bounded_and_a_restart_recovers_all_keys(self):
         with Cluster(1, FLAGS) as cluster:
             node = cluster.nodes[0].start()
             cluster.wait_leader()
@@ -43,33 +45,33 @@ class Snapshots(unittest.TestCase):
             self.assertEqual(node.status()["state_hash"], before)
             self.assertEqual(node.status()["keys"], 1000)
 
-    def test_S1_a_node_that_was_away_long_comes_back_by_the_state(self):
+    def test_S1_a_lagging_follower_catches_up_from_a_snapshot(self):
         with Cluster(3, FLAGS) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
-            away = next(node for node in cluster.nodes if node is not leader)
+            lagging = next(node for node in cluster.nodes if node is not leader)
             write_keys(leader, 0, 500)
-            last = away.status()["last_index"]
-            away.kill()
+            last = lagging.status()["last_index"]
+            lagging.kill()
             write_keys(leader, 500, 8000)
             wait_until("compaction", lambda: leader.status()["first_index"] > last + 1)
-            away.start()
+            lagging.start()
             cluster.wait_caught_up()
-            status = wait_until("its state", lambda: self.same_state(leader, away))
+            status = wait_until("the snapshot installation", lambda: self.same_state(leader, lagging))
             self.assertGreater(status["first_index"], last)
-            # Events are gathered for a moment before they are written.
-            wait_until("the event", lambda: '"snap.install"' in self.events_of(away))
-            away.kill()
-            away.start()
+            # The node buffers events briefly before writing them.
+            wait_until("the event", lambda: '"snap.install"' in self.events_of(lagging))
+            lagging.kill()
+            lagging.start()
             cluster.wait_caught_up()
-            wait_until("the same state", lambda: self.same_state(leader, away))
+            wait_until("the same state", lambda: self.same_state(leader, lagging))
 
-    def test_D10_kills_while_snapshots_are_taken(self):
+    def test_D10_kills_during_snapshots_lose_no_acknowledged_write(self):
         with Cluster(3, FLAGS) as cluster:
             cluster.start()
             acknowledged = {}
             stop = threading.Event()
-            writer = threading.Thread(target=self.write_on, args=(cluster, acknowledged, stop))
+            writer = threading.Thread(target=self.write_until_stopped, args=(cluster, acknowledged, stop))
             writer.start()
             for _ in range(2):
                 for node in cluster.nodes:
@@ -90,7 +92,7 @@ class Snapshots(unittest.TestCase):
             print(f"         {len(acknowledged)} keys, snapshots at "
                   + " ".join(str(node.status()["snapshot_index"]) for node in cluster.nodes))
 
-    def test_D14_a_state_that_is_missing_is_named(self):
+    def test_D14_a_missing_state_database_is_reported(self):
         with Cluster(1, FLAGS) as cluster:
             node = cluster.nodes[0].start()
             cluster.wait_leader()
@@ -120,7 +122,7 @@ class Snapshots(unittest.TestCase):
             return file.read()
 
     @staticmethod
-    def write_on(cluster, acknowledged, stop):
+    def write_until_stopped(cluster, acknowledged, stop):
         number = 0
         while not stop.is_set():
             number += 1

@@ -1,3 +1,5 @@
+"""Tests how vizor follows log files and reads standard input."""
+
 import json
 import os
 import subprocess
@@ -10,6 +12,7 @@ from vizor_test import run, simulate
 
 
 def hclog(message, **fields):
+    """Returns a log line with the current time in the JSON format of HashiCorp's hclog."""
     now = time.time_ns()
     stamp = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(now // 10**9))
     return json.dumps({"@level": "info", "@message": message, "@module": "agent.server.raft",
@@ -30,12 +33,12 @@ class Tail(unittest.TestCase):
         with open(self.path(name), mode, encoding="utf-8") as file:
             file.write(text)
 
-    def said(self):
+    def vizor_log(self):
         with open(self.path("vizor.err"), encoding="utf-8") as file:
             return file.read()
 
-    def serve(self, *words, stdin=subprocess.DEVNULL):
-        return Vizor(self.directory, "serve", *words, stdin=stdin)
+    def serve(self, *arguments, stdin=subprocess.DEVNULL):
+        return Vizor(self.directory, "serve", *arguments, stdin=stdin)
 
     @staticmethod
     def state(vizor):
@@ -45,7 +48,7 @@ class Tail(unittest.TestCase):
         return wait_until(f"{node} a {role}", lambda: self.state(vizor)["nodes"].get(
             node, {}).get("role") == role)
 
-    def test_consul_in_two_files_and_a_pipe_is_one_cluster(self):
+    def test_consul_logs_from_two_files_and_a_pipe_form_one_cluster(self):
         self.write("n1.log", "==> Consul agent running!\n" +
                    hclog("entering candidate state", node={}, term=4) +
                    hclog("voting for self", term=4, id="7a1b") +
@@ -53,10 +56,10 @@ class Tail(unittest.TestCase):
         with self.serve("-tail", self.path("n1.log"), "-tail", self.path("n2.log"),
                         "-tail", "n3=-", stdin=subprocess.PIPE) as vizor:
             self.wait_role(vizor, "n1", "leader")
-            self.assertRegex(self.said(), r"waiting for file to appear file=\S*n2\.log")
-            follows = hclog("entering follower state", **{"leader-id": "7a1b"})
-            self.write("n2.log", follows)
-            vizor.process.stdin.write(follows.encode())
+            self.assertRegex(self.vizor_log(), r"waiting for file to appear file=\S*n2\.log")
+            follower_line = hclog("entering follower state", **{"leader-id": "7a1b"})
+            self.write("n2.log", follower_line)
+            vizor.process.stdin.write(follower_line.encode())
             vizor.process.stdin.flush()
             self.wait_role(vizor, "n2", "follower")
             self.wait_role(vizor, "n3", "follower")
@@ -66,50 +69,50 @@ class Tail(unittest.TestCase):
             for node in state["nodes"].values():
                 self.assertTrue(node["inferred"])
                 self.assertEqual(node["leader"], "n1")
-            leads = next(event for event in vizor.get_json("/api/events?n=100")
-                         if event["d"].get("msg") == "entering leader state")
-            self.assertEqual(leads["inferred"]["role"], "leader")
+            leader_event = next(event for event in vizor.get_json("/api/events?n=100")
+                                if event["d"].get("msg") == "entering leader state")
+            self.assertEqual(leader_event["inferred"]["role"], "leader")
             vizor.process.stdin.close()
             wait_until("the end of the input",
-                       lambda: "standard input was closed" in self.said())
+                       lambda: "standard input was closed" in self.vizor_log())
             self.assertTrue(vizor.is_live())
 
-    def test_a_growing_file_loses_no_line_over_renaming_and_emptying(self):
+    def test_no_line_is_lost_when_a_file_is_rotated_or_truncated(self):
         count = 3000
         with self.serve("-tail", "n1=" + self.path("raft.log")) as vizor:
             for number in range(count):
                 line = hclog("line", number=number)
-                # Torn: the second half follows.
+                # Write each line in two parts, so that vizor may read a partial line.
                 self.write("raft.log", line[:20])
                 self.write("raft.log", line[20:])
                 if number == 1000:
-                    # A file that comes and goes between two looks is never seen.
-                    wait_until("it is followed", lambda: "file appeared file=" in self.said())
+                    # vizor would miss a file that is created and renamed between two polls.
+                    wait_until("detection of the file", lambda: "file appeared file=" in self.vizor_log())
                     os.rename(self.path("raft.log"), self.path("raft.log.1"))
                 elif number == 2000:
-                    # What was not read when a file is emptied is lost: so it is read first.
-                    wait_until("2,001 lines", lambda: len(self.numbers(vizor)) >= 2001)
+                    # Truncation discards unread lines, so wait until vizor has read them.
+                    wait_until("2,001 lines", lambda: len(self.line_numbers(vizor)) >= 2001)
                     self.write("raft.log", "", "w")
-                    self.write("raft.log", "==> begun anew\n")
-            wait_until("all lines", lambda: len(self.numbers(vizor)) >= count)
-            self.assertEqual(self.numbers(vizor), list(range(count)))
-            self.assertRegex(self.said(), r"file was truncated; reading from the beginning file=\S*raft\.log")
+                    self.write("raft.log", "==> restarted\n")
+            wait_until("all lines", lambda: len(self.line_numbers(vizor)) >= count)
+            self.assertEqual(self.line_numbers(vizor), list(range(count)))
+            self.assertRegex(self.vizor_log(), r"file was truncated; reading from the beginning file=\S*raft\.log")
 
     @staticmethod
-    def numbers(vizor):
+    def line_numbers(vizor):
         return sorted(event["d"]["kv"]["number"] for event in vizor.get_json("/api/events?n=5000")
                       if event["d"].get("msg") == "line")
 
     def test_after_a_restart_with_a_store_no_line_is_shown_twice(self):
         self.write("n1.log", "==> banner\n" + "".join(hclog("line", number=number) for number in range(50)) +
                    "panic: torn")
-        words = ("-store", self.path("store"), "-tail", self.path("n1.log"))
-        with self.serve(*words) as vizor:
-            wait_until("all lines", lambda: len(self.numbers(vizor)) == 50)
+        arguments = ("-store", self.path("store"), "-tail", self.path("n1.log"))
+        with self.serve(*arguments) as vizor:
+            wait_until("all lines", lambda: len(self.line_numbers(vizor)) == 50)
         self.write("n1.log", " in two\n" + hclog("line", number=50))
-        with self.serve(*words) as vizor:
-            wait_until("the new line", lambda: 50 in self.numbers(vizor))
-            self.assertEqual(self.numbers(vizor), list(range(51)))
+        with self.serve(*arguments) as vizor:
+            wait_until("the new line", lambda: 50 in self.line_numbers(vizor))
+            self.assertEqual(self.line_numbers(vizor), list(range(51)))
             panics = [event for event in vizor.get_json("/api/events?n=5000")
                       if event["d"].get("msg", "").startswith("panic")]
             self.assertEqual([event["d"]["msg"] for event in panics], ["panic: torn in two"])
@@ -117,17 +120,17 @@ class Tail(unittest.TestCase):
                        if event["d"].get("msg") == "==> banner"]
             self.assertEqual(len(banners), 1)
 
-    def test_what_cannot_be_followed_is_refused_with_a_reason(self):
-        told = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.allocate()}", "-tail", self.directory)
-        self.assertEqual(told.returncode, 1)
-        self.assertIn("it is a directory; specify the program's log file", told.stderr)
-        told = run("vizor", "serve", "-tail", "a/x.log", "-tail", "b/x.log")
-        self.assertEqual(told.returncode, 2)
-        self.assertIn('would both be node "x"', told.stderr)
+    def test_an_invalid_tail_source_is_rejected_with_a_reason(self):
+        result = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.allocate()}", "-tail", self.directory)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("it is a directory; specify the program's log file", result.stderr)
+        result = run("vizor", "serve", "-tail", "a/x.log", "-tail", "b/x.log")
+        self.assertEqual(result.returncode, 2)
+        self.assertIn('would both be node "x"', result.stderr)
 
 
-class Piped(unittest.TestCase):
-    def test_a_recorded_run_comes_by_standard_input(self):
+class StandardInput(unittest.TestCase):
+    def test_a_recording_can_be_read_from_standard_input(self):
         with tempfile.TemporaryDirectory(prefix="graftd-tail-") as directory:
             path = os.path.join(directory, "run.ndjson")
             lines = simulate(path, 3)
@@ -140,7 +143,7 @@ class Piped(unittest.TestCase):
                     Vizor(directory, "replay", "-", stdin=recorded) as vizor:
                 self.assertGreaterEqual(vizor.get_json("/api/status")["journal"]["next"],
                                         lines.count("\n"))
-            # The same lines, live: native events keep their own nodes.
+            # Tail the same lines. graftd events keep their node IDs and are not attributed to "stdin".
             with open(path, "rb") as recorded, \
                     Vizor(directory, "serve", "-tail", "-", stdin=recorded) as vizor:
                 wait_until("all events", lambda: vizor.get_json("/api/status")["journal"]["next"] >=

@@ -1,3 +1,5 @@
+"""Tests nodes that serve HTTP on dedicated threads (-http-threads)."""
+
 import json
 import os
 import unittest
@@ -14,9 +16,7 @@ def http_threads_of(node):
 
 
 class HttpThreads(unittest.TestCase):
-    """Nodes that serve HTTP on threads beside the replica's."""
-
-    def test_the_api_chaos_and_an_orderly_stop_are_the_same(self):
+    def test_requests_faults_and_shutdown_work_with_http_threads(self):
         with Cluster(1, flags=["-http-threads", "0"]) as plain:
             self.assertEqual(http_threads_of(plain.start().nodes[0]), 0)
         with Cluster(3, flags=["-http-threads", str(THREADS)]) as cluster:
@@ -24,16 +24,16 @@ class HttpThreads(unittest.TestCase):
             leader = cluster.wait_leader()
             self.assertEqual(http_threads_of(leader), THREADS)
 
-            told = cluster.client("-o", "json", "bench", "-connections", "48", "-duration", "2s",
-                                  "-reads", "50", "-sessions")
-            report = json.loads(told.stdout)
+            result = cluster.client("-o", "json", "bench", "-connections", "48", "-duration", "2s",
+                                    "-reads", "50", "-sessions")
+            report = json.loads(result.stdout)
             self.assertEqual(report["errors"], {})
             self.assertGreater(report["writes"]["count"], 100)
             self.assertGreater(report["reads"]["count"], 100)
             self.assertEqual(leader.request("GET", "/chaos/none").status, 404)
             self.assertEqual(leader.put("user", "before").status, 200)
             self.assertEqual(chaos(leader, "isolate").returncode, 0)
-            wait_until("the old leader to give up", lambda: not leader.is_leader())
+            wait_until("the old leader's step-down", lambda: not leader.is_leader())
             self.assertEqual(chaos(leader, "clear").returncode, 0)
             cluster.wait_leader()
             cluster.wait_caught_up()

@@ -1,4 +1,4 @@
-"""What the tests of vizor under load need: pages without a browser, and what sends to them."""
+"""Helpers for vizor's load tests: a web UI client without a browser, and an event sender."""
 
 import http.client
 import json
@@ -8,21 +8,22 @@ import struct
 import threading
 import time
 
+# Overrides the duration of the load tests; 0 selects each test's default.
 SECONDS = float(os.environ.get("GRAFTD_LIVE_SECONDS", "0"))
 HEADER = struct.Struct("!BB")
 
 
-def percentile(values, share):
-    return sorted(values)[int((len(values) - 1) * share)]
+def percentile(values, fraction):
+    return sorted(values)[int((len(values) - 1) * fraction)]
 
 
-def load():
-    """How busy the machine is: figures of time are told with it."""
+def load_average():
+    """Returns the machine's load average, to be printed with timing results."""
     return f"load {os.getloadavg()[0]:.1f}"
 
 
-class Page:
-    """A page's WebSocket. It checks that what it is sent has no hole that is not marked."""
+class UiClient:
+    """A WebSocket client that acts like the web UI. It asserts that every gap in the events is announced."""
 
     def __init__(self, port, buffer_bytes=0):
         self.port = port
@@ -32,17 +33,17 @@ class Page:
         welcome = self.connect({"type": "hello"})
         self.run_name = welcome["run"]
         self.next = welcome["from"]
-        self.connected = 1
-        self.events = 0   # that were sent to it
-        self.folded = 0   # that it was told of as a number
-        self.delays = []  # (when it came, how long after it happened), of a message's oldest event
-        self.violations = {}  # the sentence of a finding: when it came
+        self.connections = 1
+        self.events = 0  # The number of events received.
+        self.skipped = 0  # The number of events that "skip" messages covered.
+        self.delays = []  # (arrival time, age of the oldest event in seconds) of each message
+        self.violations = {}  # {violation message: arrival time}
         self.paused = threading.Event()
-        self.ended = threading.Event()
-        self.trouble = None
+        self.closed = threading.Event()
+        self.failure = None
         self.thread = None
 
-    def connect(self, greeting):
+    def connect(self, hello):
         self.socket = socket.socket()
         if self.buffer_bytes:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, self.buffer_bytes)
@@ -54,66 +55,66 @@ class Page:
         self.bytes = b""
         while b"\r\n\r\n" not in self.bytes:
             self.bytes += self.socket.recv(65536)
-        head, self.bytes = self.bytes.split(b"\r\n\r\n", 1)
-        assert head.startswith(b"HTTP/1.1 101"), head
-        self.send(json.dumps(greeting, separators=(",", ":")).encode())
+        header, self.bytes = self.bytes.split(b"\r\n\r\n", 1)
+        assert header.startswith(b"HTTP/1.1 101"), header
+        self.send(json.dumps(hello, separators=(",", ":")).encode())
         welcome = self.receive()
         assert welcome["type"] == "welcome", welcome
         return welcome
 
-    def connect_again(self):
-        """As the page does: vizor gives up who does not answer, and takes it up where it stood."""
+    def reconnect(self):
+        """Reconnects and resumes after the last event, as the web UI does when vizor drops a slow client."""
         self.socket.close()
-        self.connected += 1
+        self.connections += 1
         welcome = self.connect({"type": "hello", "run": self.run_name, "after": self.next - 1})
         assert welcome["from"] == self.next, (welcome["from"], self.next)
 
     def send(self, text):
         self.socket.sendall(HEADER.pack(0x81, 0x80 | len(text)) + bytes(4) + text)
 
-    def need(self, count):
+    def fill_buffer(self, count):
         while len(self.bytes) < count:
-            piece = self.socket.recv(1 << 16)
-            if not piece:
-                raise ConnectionError("vizor closed the page")
-            self.bytes += piece
+            chunk = self.socket.recv(1 << 16)
+            if not chunk:
+                raise ConnectionError("vizor closed the WebSocket")
+            self.bytes += chunk
 
     def frame(self):
-        """Its first byte, and what it holds."""
-        self.need(2)
+        """Reads one WebSocket frame and returns its first byte (FIN and opcode) and its payload."""
+        self.fill_buffer(2)
         first, length = self.bytes[0], self.bytes[1]
         begin = 2
         if length >= 126:
             begin = 4 if length == 126 else 10
-            self.need(begin)
+            self.fill_buffer(begin)
             length = int.from_bytes(self.bytes[2:begin], "big")
-        self.need(begin + length)
+        self.fill_buffer(begin + length)
         body, self.bytes = self.bytes[begin:begin + length], self.bytes[begin + length:]
         return first, body
 
     def receive(self):
-        """The next message, which comes in pieces."""
-        pieces = []
+        """Reassembles and returns the next JSON message, responding to pings meanwhile."""
+        fragments = []
         while True:
             first, body = self.frame()
             if first & 15 in (0, 1):
-                pieces.append(body)
+                fragments.append(body)
                 if first & 0x80:
-                    return json.loads(b"".join(pieces))
+                    return json.loads(b"".join(fragments))
             elif first & 15 == 9:
                 self.socket.sendall(HEADER.pack(0x8a, 0x80 | len(body)) + bytes(4) + body)
 
-    def hear(self):
+    def process_message(self):
         message = self.receive()
         if message["type"] == "skip":
             assert message["from"] == self.next, (message["from"], self.next)
-            self.folded += message["to"] - message["from"]
+            self.skipped += message["to"] - message["from"]
             self.next = message["to"]
         elif message["type"] == "events":
             assert message["from"] == self.next, (message["from"], self.next)
             events = message["events"]
-            for place, event in enumerate(events):
-                assert event["n"] == self.next + place
+            for offset, event in enumerate(events):
+                assert event["n"] == self.next + offset
                 if event["type"] == "check.violation":
                     self.violations.setdefault(event["d"]["message"], time.time())
             self.next += len(events)
@@ -121,23 +122,23 @@ class Page:
             if events:
                 self.delays.append((time.time(), time.time() - events[0]["at"] / 1e6))
 
-    def hear_or_connect(self):
+    def process_or_reconnect(self):
         try:
-            self.hear()
+            self.process_message()
         except ConnectionError:
-            if not self.ended.is_set():
-                self.connect_again()
+            if not self.closed.is_set():
+                self.reconnect()
 
     def run(self):
         try:
-            while not self.ended.is_set():
+            while not self.closed.is_set():
                 if self.paused.is_set():
                     time.sleep(0.02)
                 else:
-                    self.hear_or_connect()
+                    self.process_or_reconnect()
         except (OSError, AssertionError, ValueError) as error:
-            if not self.ended.is_set():
-                self.trouble = error
+            if not self.closed.is_set():
+                self.failure = error
 
     def start(self):
         self.thread = threading.Thread(target=self.run, daemon=True)
@@ -145,40 +146,40 @@ class Page:
         return self
 
     def wait_for(self, number, seconds):
-        """Until it has, or was told of, all events before this one."""
+        """Waits until all events before `number` were received or skipped. Returns false on timeout."""
         end = time.monotonic() + seconds
-        while self.next < number and self.trouble is None and time.monotonic() < end:
+        while self.next < number and self.failure is None and time.monotonic() < end:
             time.sleep(0.05)
-        if self.trouble is not None:
-            raise self.trouble
+        if self.failure is not None:
+            raise self.failure
         return self.next >= number
 
     def delays_between(self, begin, end):
         return [delay for at, delay in self.delays if begin <= at < end]
 
     def close(self):
-        self.ended.set()
+        self.closed.set()
         self.socket.close()
 
 
-class Sender:
-    """Posts events as a node does: one connection, a body at a time, resent until it is taken."""
+class EventSender:
+    """Posts events as a node does: on one connection, one body at a time, retrying until it is accepted."""
 
-    BODY_BYTES = 64 << 10  # as large as a node's batches are
+    BODY_BYTES = 64 << 10  # The batch size of a node.
 
     def __init__(self, port, node):
         self.http = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
         self.node = node
         self.number = 0
-        self.us = 0
-        self.refused = 0
+        self.last_us = 0
+        self.retries = 0
 
     def line(self, kind="quorum.check", term=1, details='"ok":true'):
         self.number += 1
-        # No two at the same time: then their order would not be told.
-        self.us = us = max(self.us + 1, time.time_ns() // 1000)
+        # Timestamps must be unique, or the order of the events would be ambiguous.
+        self.last_us = now_us = max(self.last_us + 1, time.time_ns() // 1000)
         return (f'{{"v":1,"run":"live","node":"{self.node}","inc":1,"seq":{self.number},'
-                f'"hlc":[{us},0],"wall":{us},"type":"{kind}","term":{term},'
+                f'"hlc":[{now_us},0],"wall":{now_us},"type":"{kind}","term":{term},'
                 f'"mod":"raft","lvl":"info","d":{{{details}}}}}\n')
 
     def lines(self, count):
@@ -187,16 +188,16 @@ class Sender:
     def post(self, body):
         while True:
             self.http.request("POST", "/ingest", body)
-            answer = self.http.getresponse()
-            told = answer.read()
-            if answer.status == 200:
-                return json.loads(told)
-            assert answer.status in (429, 503), (answer.status, told)
-            self.refused += 1
+            response = self.http.getresponse()
+            text = response.read()
+            if response.status == 200:
+                return json.loads(text)
+            assert response.status in (429, 503), (response.status, text)
+            self.retries += 1
             time.sleep(0.05)
 
     def feed(self, rate, seconds, every_s=0.01):
-        """`rate` events a second; what could not be sent in time is sent with the next ones."""
+        """Sends `rate` events per second, catching up after delays. Returns the number sent."""
         sent = 0
         begin = time.monotonic()
         while sent < int(rate * seconds):
@@ -218,7 +219,7 @@ def resident_bytes(process):
 
 
 def cpu_s(process):
-    """User and system time so far."""
+    """Returns the user and system CPU time of the process in seconds."""
     with open(f"/proc/{process.pid}/stat", encoding="ascii") as file:
         fields = file.read().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")

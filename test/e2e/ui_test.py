@@ -1,3 +1,5 @@
+"""Tests the web UI in Chromium against a real cluster."""
+
 import os
 import struct
 import subprocess
@@ -13,8 +15,8 @@ TOOLS = os.path.join(harness.REPOSITORY, "viz", "ui", "test", "run.sh")
 
 
 @serial
-class Page(unittest.TestCase):
-    def test_chromium_names_the_leader_and_the_next_one_and_shows_hostile_keys_as_text(self):
+class WebUi(unittest.TestCase):
+    def test_the_web_ui_shows_a_leader_change_and_escapes_hostile_keys(self):
         subprocess.run([TOOLS, "--install"], stdin=subprocess.DEVNULL, check=True, timeout=120)
         with Cluster(3) as cluster, Vizor(cluster.directory) as vizor:
             cluster.flags = ["-vizor", vizor.url, "-trace", "full"]
@@ -33,14 +35,14 @@ class Page(unittest.TestCase):
             self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
             self.assertIn("instead of", run.stdout)
 
-    def test_the_pictures_of_the_readme_can_be_taken_anew(self):
+    def test_the_readme_screenshots_can_be_regenerated(self):
         with tempfile.TemporaryDirectory() as directory:
-            screenshots.take(directory)
-            for name in screenshots.PICTURES:
+            screenshots.capture(directory)
+            for name in screenshots.IMAGES:
                 with open(os.path.join(directory, name), "rb") as file:
-                    head = file.read(24)
-                self.assertEqual(head[:8], b"\x89PNG\r\n\x1a\n")
-                width, height = struct.unpack("!II", head[16:])
-                # The headline, and all of the incident below it.
+                    header = file.read(24)
+                self.assertEqual(header[:8], b"\x89PNG\r\n\x1a\n")
+                width, height = struct.unpack("!II", header[16:])
+                # The image must be large enough for the headline and the whole incident below it.
                 self.assertEqual(width, 1824)
                 self.assertGreater(height, 1000)

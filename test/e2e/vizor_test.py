@@ -1,3 +1,5 @@
+"""Tests vizor with recordings of simulated runs, and the persistence of its event log."""
+
 import json
 import os
 import subprocess
@@ -7,19 +9,20 @@ import unittest
 from harness import Cluster, Ports, Vizor, clean_environment, graftd, wait_until
 
 
-def run(*words):
-    return subprocess.run([graftd(), *words], stdin=subprocess.DEVNULL, capture_output=True,
+def run(*arguments):
+    return subprocess.run([graftd(), *arguments], stdin=subprocess.DEVNULL, capture_output=True,
                           text=True, timeout=60, check=False, env=clean_environment())
 
 
 def simulate(path, seed):
-    told = run("chaos", "sim", "-seed", str(seed), "-seconds", "10", "-events", path)
-    assert told.returncode == 0, told.stdout + told.stderr
+    """Simulates 10 seconds of a cluster, writes the events to `path` and returns them as text."""
+    result = run("chaos", "sim", "-seed", str(seed), "-seconds", "10", "-events", path)
+    assert result.returncode == 0, result.stdout + result.stderr
     with open(path, encoding="utf-8") as file:
         return file.read()
 
 
-class Recorded(unittest.TestCase):
+class Recordings(unittest.TestCase):
     def setUp(self):
         self.directory = tempfile.mkdtemp(prefix="graftd-vizor-")
         self.path = os.path.join(self.directory, "run.ndjson")
@@ -27,7 +30,7 @@ class Recorded(unittest.TestCase):
     def tearDown(self):
         subprocess.run(["rm", "-rf", self.directory], check=True)
 
-    def test_a_simulated_run_is_the_same_each_time_and_holds(self):
+    def test_a_simulated_run_is_deterministic_and_violates_no_invariant(self):
         lines = simulate(self.path, 3)
         self.assertGreater(lines.count("\n"), 1000)
         self.assertEqual(simulate(self.path + ".again", 3), lines)
@@ -35,8 +38,8 @@ class Recorded(unittest.TestCase):
         self.assertEqual(checked.returncode, 0, checked.stdout)
         self.assertIn("all invariants hold", checked.stdout)
 
-    def test_a_simulated_run_is_in_the_order_in_which_it_happened(self):
-        """Though its servers' monotonic clocks are up to an hour apart."""
+    def test_the_events_of_a_simulated_run_are_in_causal_order(self):
+        """The order must hold although the servers' monotonic clocks differ by up to an hour."""
         events = [json.loads(line) for line in simulate(self.path, 7).splitlines()]
         self.assertEqual([event["n"] for event in events], list(range(len(events))))
         times = [event["at"] for event in events]
@@ -47,10 +50,10 @@ class Recorded(unittest.TestCase):
         received = [event for event in events if event["type"] == "msg.recv"]
         self.assertGreater(len(received), 1000)
         for event in received:
-            # A server that crashed may not have told what it sent.
+            # A server that crashed may not have emitted the send event.
             self.assertLess(sent.get(event["d"]["id"], -1), event["n"])
 
-    def test_a_second_leader_of_a_term_is_found(self):
+    def test_a_second_leader_in_a_term_is_detected(self):
         events = [json.loads(line) for line in simulate(self.path, 3).splitlines()]
         leader = next(event for event in events
                       if event["type"] == "role.change" and event["d"]["to"] == "leader")
@@ -64,7 +67,7 @@ class Recorded(unittest.TestCase):
         self.assertEqual(checked.returncode, 1, checked.stdout)
         self.assertRegex(checked.stdout, r"(?m)^Election safety +violated")
 
-    def test_a_recorded_run_is_shown_at_its_end(self):
+    def test_replay_loads_the_whole_recording(self):
         count = simulate(self.path, 3).count("\n")
         with Vizor(self.directory, "replay", self.path) as vizor:
             status = vizor.get_json("/api/status")
@@ -73,36 +76,36 @@ class Recorded(unittest.TestCase):
             self.assertTrue(vizor.get_json("/api/search?q=role.change")["numbers"])
 
 
-class Kept(unittest.TestCase):
+class Persistence(unittest.TestCase):
     NODES = {"node0", "node1", "node2"}
 
-    def test_a_killed_vizor_takes_its_record_up_again(self):
+    def test_a_killed_vizor_reloads_its_event_log(self):
         with Cluster(3) as cluster:
             store = os.path.join(cluster.directory, "vizor")
             with Vizor(cluster.directory, "serve", "-store", store) as vizor:
                 cluster.flags = ["-vizor", vizor.url]
                 cluster.start()
                 cluster.wait_leader()
-                before = wait_until("events", lambda: self.settled(vizor))
+                before = wait_until("events", lambda: self.status_once_persisted(vizor))
                 vizor.kill()
             with Vizor(cluster.directory, "serve", "-store", store) as vizor:
                 status = vizor.get_json("/api/status")
-                # What was under way in the last quarter of a second may be lost.
-                self.assertEqual(set(self.told(vizor)), self.NODES)
+                # Events from the last 250 ms before the kill may be lost.
+                self.assertEqual(set(self.reporting_nodes(vizor)), self.NODES)
                 self.assertEqual(set(status["state"]["nodes"]), set(before["state"]["nodes"]))
-                refused = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.allocate()}",
-                              "-store", store)
-                self.assertEqual(refused.returncode, 1)
-                self.assertIn("another vizor is using", refused.stderr)
+                rejected = run("vizor", "serve", "-addr", f"127.0.0.1:{Ports.allocate()}",
+                               "-store", store)
+                self.assertEqual(rejected.returncode, 1)
+                self.assertIn("another vizor is using", rejected.stderr)
 
     @staticmethod
-    def settled(vizor):
-        """Once all three nodes were told and that was long enough ago to be in the file."""
-        nodes = Kept.told(vizor)
-        return vizor.get_json("/api/status") if set(nodes) == Kept.NODES and len(nodes) >= 6 else None
+    def status_once_persisted(vizor):
+        """Returns the status once all nodes have reported for long enough to be on disk, otherwise None."""
+        nodes = Persistence.reporting_nodes(vizor)
+        return vizor.get_json("/api/status") if set(nodes) == Persistence.NODES and len(nodes) >= 6 else None
 
     @staticmethod
-    def told(vizor):
-        """Whose statistics came, once for each time."""
+    def reporting_nodes(vizor):
+        """Returns the node ID of each node.stat event."""
         return [event["node"] for event in vizor.get_json("/api/events?n=5000")
                 if event["type"] == "node.stat"]

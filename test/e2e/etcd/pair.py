@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Random requests to a real etcd and to graftd, side by side: what one answers, the other has to.
+"""Differential test: sends the same random requests to etcd and graftd and compares the responses.
 
 Usage: pair.py ETCD_PORT GRAFTD_PORT [--steps N] [--seed N]
-Prints each difference with the request that shows it. Exit code 1 when there is one. Both stores must be
-new and are written to; nobody else may use them meanwhile. Leases last an hour: time has no part in it.
+Prints each difference with the request that caused it, and exits with 1 if there is any. Both stores must
+be empty and have no other clients. Leases last an hour, so that none expires during a run.
 """
 
 import argparse
@@ -21,26 +21,27 @@ REVISION_FILTERS = ("min_mod_revision", "max_mod_revision", "min_create_revision
 NOT_COMPARED = ("cluster_id", "member_id", "raft_term", "error")
 
 
-def packed(text):
+def b64encode(text):
     return base64.b64encode(text.encode()).decode()
 
 
-def unpacked(text):
+def b64decode(text):
     return base64.b64decode(text).decode()
 
 
 class Server:
-    """The JSON gateway of a new store."""
+    """A connection to the JSON gateway of one store."""
 
     def __init__(self, port):
         self.http = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
 
-    def ask(self, path, body):
+    def post(self, path, body):
         self.http.request("POST", "/v3" + path, json.dumps(body))
         return comparable(json.loads(self.http.getresponse().read()))
 
 
 def comparable(value):
+    """Returns a copy of a JSON value without the fields in NOT_COMPARED."""
     if isinstance(value, list):
         return [comparable(item) for item in value]
     if not isinstance(value, dict):
@@ -48,149 +49,152 @@ def comparable(value):
     return {name: comparable(item) for name, item in value.items() if name not in NOT_COMPARED}
 
 
-class Requests:
-    """Draws them. `revision` is the last that was answered."""
+class RequestGenerator:
+    """Generates random request bodies. The caller sets `revision` from the latest response."""
 
     def __init__(self, seed):
         self.random = random.Random(seed)
         self.revision = 1
 
-    def happens(self, share):
-        return self.random.random() < share
+    def with_probability(self, probability):
+        return self.random.random() < probability
 
     def key(self):
-        return packed(self.random.choice(KEYS))
+        return b64encode(self.random.choice(KEYS))
 
-    def past(self):
+    def recent_revision(self):
+        """Returns a revision near the current one, which may be compacted or in the future."""
         return max(self.revision - self.random.randrange(-2, 12), 1)
 
-    def keys(self, open_end=True):
-        wanted = {"key": self.key()}
-        if self.happens(0.6):
-            ends = [self.key(), packed("z")] + [packed("\0")] * open_end
-            wanted["range_end"] = self.random.choice(ends)
-        return wanted
+    def key_range(self, open_end=True):
+        body = {"key": self.key()}
+        if self.with_probability(0.6):
+            ends = [self.key(), b64encode("z")] + [b64encode("\0")] * open_end
+            body["range_end"] = self.random.choice(ends)
+        return body
 
     def range(self):
-        wanted = self.keys()
-        if self.happens(0.3):
-            wanted["limit"] = self.random.randrange(4)
-        if self.happens(0.3):
-            wanted["revision"] = self.past()
-        if self.happens(0.3):
-            wanted["sort_order"] = self.random.choice(["NONE", "ASCEND", "DESCEND"])
-            wanted["sort_target"] = self.random.choice(["KEY", "VERSION", "CREATE", "MOD", "VALUE"])
+        body = self.key_range()
+        if self.with_probability(0.3):
+            body["limit"] = self.random.randrange(4)
+        if self.with_probability(0.3):
+            body["revision"] = self.recent_revision()
+        if self.with_probability(0.3):
+            body["sort_order"] = self.random.choice(["NONE", "ASCEND", "DESCEND"])
+            body["sort_target"] = self.random.choice(["KEY", "VERSION", "CREATE", "MOD", "VALUE"])
         for flag in ("serializable", "keys_only", "count_only"):
-            if self.happens(0.1):
-                wanted[flag] = True
+            if self.with_probability(0.1):
+                body[flag] = True
         for name in REVISION_FILTERS:
-            if self.happens(0.05):
-                wanted[name] = self.past()
-        return wanted
+            if self.with_probability(0.05):
+                body[name] = self.recent_revision()
+        return body
 
     def put(self):
-        wanted = {"key": self.key(), "value": packed(self.random.choice(VALUES))}
-        if self.happens(0.2):
-            wanted["lease"] = self.random.choice(LEASES)
-        if self.happens(0.3):
-            wanted["prev_kv"] = True
-        if self.happens(0.1):
-            wanted["ignore_value"] = True
-            wanted["value"] = "" if self.happens(0.8) else wanted["value"]
-        if self.happens(0.1):
-            wanted["ignore_lease"] = True
-            if self.happens(0.8):
-                wanted.pop("lease", None)
-        return wanted
+        body = {"key": self.key(), "value": b64encode(self.random.choice(VALUES))}
+        if self.with_probability(0.2):
+            body["lease"] = self.random.choice(LEASES)
+        if self.with_probability(0.3):
+            body["prev_kv"] = True
+        if self.with_probability(0.1):
+            body["ignore_value"] = True
+            body["value"] = "" if self.with_probability(0.8) else body["value"]
+        if self.with_probability(0.1):
+            body["ignore_lease"] = True
+            if self.with_probability(0.8):
+                body.pop("lease", None)
+        return body
 
-    def plain_put(self):
-        """With one fault at most: which of two is told may differ."""
-        wanted = self.put()
-        if wanted.get("ignore_value"):
-            wanted.pop("lease", None)
-        return wanted
+    def single_error_put(self):
+        """Returns a put with at most one error, because the servers may report different ones of two."""
+        body = self.put()
+        if body.get("ignore_value"):
+            body.pop("lease", None)
+        return body
 
     def delete(self, open_end=True):
-        return {**self.keys(open_end), "prev_kv": self.happens(0.4)}
+        return {**self.key_range(open_end), "prev_kv": self.with_probability(0.4)}
 
     def compare(self):
         target = self.random.choice(["VERSION", "CREATE", "MOD", "VALUE", "LEASE"])
-        wanted = {**self.keys(), "target": target,
-                  "result": self.random.choice(["EQUAL", "GREATER", "LESS", "NOT_EQUAL"])}
+        body = {**self.key_range(), "target": target,
+                "result": self.random.choice(["EQUAL", "GREATER", "LESS", "NOT_EQUAL"])}
         if target == "VALUE":
-            wanted["value"] = packed(self.random.choice(VALUES))
+            body["value"] = b64encode(self.random.choice(VALUES))
         elif target == "LEASE":
-            wanted["lease"] = self.random.choice([0, *LEASES])
+            body["lease"] = self.random.choice([0, *LEASES])
         elif target == "VERSION":
-            wanted["version"] = self.random.randrange(-1, 4)
+            body["version"] = self.random.randrange(-1, 4)
         else:
-            wanted[target.lower() + "_revision"] = self.past()
-        return wanted
+            body[target.lower() + "_revision"] = self.recent_revision()
+        return body
 
-    def operation(self, deep):
-        # No transaction of graftd puts and deletes the same key. etcd overlooks it where a range has
-        # no end, or where one of them is in an inner transaction (docs/guides/etcd-compatibility.md).
-        kinds = ["range", "put", "put"] + ["txn"] * (deep < 2) + ["delete_range"] * (deep == 0)
+    def operation(self, depth):
+        # graftd rejects a transaction that puts and deletes the same key. etcd misses the conflict if the
+        # range is open-ended or one operation is nested, so those cases are not generated
+        # (docs/guides/etcd-compatibility.md).
+        kinds = ["range", "put", "put"] + ["txn"] * (depth < 2) + ["delete_range"] * (depth == 0)
         kind = self.random.choice(kinds)
         body = {"range": self.range, "put": self.put, "delete_range": lambda: self.delete(False),
-                "txn": lambda: self.transaction(deep + 1)}[kind]()
+                "txn": lambda: self.transaction(depth + 1)}[kind]()
         return {"request_" + kind: body}
 
-    def transaction(self, deep=0):
-        def some(make, most):
-            return [make() for _ in range(self.random.randrange(most))]
-        return {"compare": some(self.compare, 3),
-                "success": some(lambda: self.operation(deep), 4),
-                "failure": some(lambda: self.operation(deep), 4)}
+    def transaction(self, depth=0):
+        def random_list(make, limit):
+            return [make() for _ in range(self.random.randrange(limit))]
+        return {"compare": random_list(self.compare, 3),
+                "success": random_list(lambda: self.operation(depth), 4),
+                "failure": random_list(lambda: self.operation(depth), 4)}
 
     def next(self):
+        """Returns a random path and a function that generates a request body for it."""
         lease = {"ID": self.random.choice(LEASES)}
         return self.random.choices([
-            ("/kv/put", self.plain_put), ("/kv/range", self.range), ("/kv/deleterange", self.delete),
+            ("/kv/put", self.single_error_put), ("/kv/range", self.range), ("/kv/deleterange", self.delete),
             ("/kv/txn", self.transaction),
             ("/lease/grant", lambda: {**lease, "TTL": 3600}),
             ("/lease/revoke", lambda: lease),
             ("/lease/timetolive", lambda: {**lease, "keys": True}),
             ("/lease/leases", dict),
-            ("/kv/compaction", lambda: {"revision": self.past()}),
+            ("/kv/compaction", lambda: {"revision": self.recent_revision()}),
         ], [30, 25, 8, 25, 3, 2, 2, 1, 1])[0]
 
 
-def simplified(path, answer):
-    """Without what depends on time, or on the order of a set."""
+def normalize(path, response):
+    """Removes the remaining TTL from a lease response and sorts its unordered lists."""
     if path == "/lease/timetolive":
-        answer.pop("TTL", None)
-        answer["keys"] = sorted(answer.get("keys", []))
+        response.pop("TTL", None)
+        response["keys"] = sorted(response.get("keys", []))
     if path == "/lease/leases":
-        answer["leases"] = sorted(answer.get("leases", []), key=str)
-    return answer
+        response["leases"] = sorted(response.get("leases", []), key=str)
+    return response
 
 
-FAULTS = {"etcdserver: " + text for text in (
+TXN_ERRORS = {"etcdserver: " + text for text in (
     "key not found", "requested lease not found", "mvcc: required revision has been compacted",
     "mvcc: required revision is a future revision")}
 
 
-def agree(path, wanted, told):
-    """Of several faults in one transaction either may be told."""
-    return wanted == told or (path == "/kv/txn" and {wanted.get("message"), told.get("message")} <= FAULTS)
+def agree(path, expected, actual):
+    """Returns true if the responses match. A transaction with several errors may report any of them."""
+    return expected == actual or (path == "/kv/txn" and {expected.get("message"), actual.get("message")} <= TXN_ERRORS)
 
 
-def compare(etcd_port, graftd_port, steps, seed, say=print):
-    """How many steps were answered in different ways."""
+def compare(etcd_port, graftd_port, steps, seed, log=print):
+    """Sends `steps` requests to both servers, logs each difference and returns their number."""
     etcd, graftd = Server(etcd_port), Server(graftd_port)
-    requests = Requests(seed)
+    requests = RequestGenerator(seed)
     differences = 0
     for step in range(steps):
         path, make = requests.next()
         body = make()
-        wanted = simplified(path, etcd.ask(path, body))
-        told = simplified(path, graftd.ask(path, body))
-        requests.revision = int(wanted.get("header", {}).get("revision", requests.revision))
-        if not agree(path, wanted, told):
+        expected = normalize(path, etcd.post(path, body))
+        actual = normalize(path, graftd.post(path, body))
+        requests.revision = int(expected.get("header", {}).get("revision", requests.revision))
+        if not agree(path, expected, actual):
             differences += 1
-            say(f"step {step}: POST /v3{path} {json.dumps(body)}\n  etcd   {json.dumps(wanted)}"
-                f"\n  graftd {json.dumps(told)}")
+            log(f"step {step}: POST /v3{path} {json.dumps(body)}\n  etcd   {json.dumps(expected)}"
+                f"\n  graftd {json.dumps(actual)}")
     return differences
 
 
@@ -200,9 +204,9 @@ def main():
     parser.add_argument("graftd_port", type=int)
     parser.add_argument("--steps", type=int, default=10_000)
     parser.add_argument("--seed", type=int, default=1)
-    chosen = parser.parse_args()
-    differences = compare(chosen.etcd_port, chosen.graftd_port, chosen.steps, chosen.seed)
-    print(f"{chosen.steps} steps, {differences} differences")
+    options = parser.parse_args()
+    differences = compare(options.etcd_port, options.graftd_port, options.steps, options.seed)
+    print(f"{options.steps} steps, {differences} differences")
     return 1 if differences else 0
 
 

@@ -1,7 +1,10 @@
-// One server of a cluster of hashicorp/raft that logs as Consul, Nomad and Vault do.
+// A hashicorp/raft server that writes JSON logs like those of Consul, Nomad and Vault.
+// hashicorp_test.py uses it to test how vizor reads such logs.
 //
-// Usage: server ID ADDRESS DIRECTORY ID=ADDRESS...    the last ones are the cluster
-// Each line on standard input is applied; at its end the server shuts down.
+// Usage: server ID ADDRESS DIRECTORY ID=ADDRESS...
+//
+// The ID=ADDRESS arguments list all members. Each line on standard input is applied as a
+// command. The server shuts down at the end of the input.
 package main
 
 import (
@@ -16,7 +19,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// What is applied is only counted.
+// counter is a raft.FSM that counts applied commands. It is also its own raft.FSMSnapshot.
 type counter struct{ applied int }
 
 func (c *counter) Apply(*raft.Log) interface{}         { c.applied++; return nil }
@@ -44,7 +47,8 @@ func must(err error) {
 	}
 }
 
-func clusterOf(members []string) raft.Configuration {
+// parseMembers builds a configuration from ID=ADDRESS arguments.
+func parseMembers(members []string) raft.Configuration {
 	var all raft.Configuration
 	for _, member := range members {
 		parts := strings.SplitN(member, "=", 2)
@@ -77,7 +81,7 @@ func main() {
 	if len(os.Args) < 5 {
 		must(fmt.Errorf("usage: server ID ADDRESS DIRECTORY ID=ADDRESS..."))
 	}
-	server := start(os.Args[1], os.Args[2], os.Args[3], clusterOf(os.Args[4:]))
+	server := start(os.Args[1], os.Args[2], os.Args[3], parseMembers(os.Args[4:]))
 	lines := bufio.NewScanner(os.Stdin)
 	for lines.Scan() {
 		must(server.Apply(lines.Bytes(), 5*time.Second).Error())

@@ -47,7 +47,7 @@ def followers_of(cluster):
 
 
 class Stream:
-    """The responses of a streaming call of the JSON gateway. `requests` are sent in one body."""
+    """Collects the responses of a streaming call to the JSON gateway. All `requests` are sent in one body."""
 
     def __init__(self, test, node, path, *requests, headers=None):
         self.responses = queue.Queue()
@@ -62,13 +62,15 @@ class Stream:
                 message = json.loads(line)
                 self.responses.put(message.get("result", message))
         except (OSError, http.client.HTTPException):
-            pass  # the test has ended
+            pass  # The test has closed the connection.
 
     def next(self, timeout=10):
         return self.responses.get(timeout=timeout)
 
 
 class Guarantees(unittest.TestCase):
+    """Base class with helpers that start a cluster and open a watch."""
+
     def start(self, size, *flags):
         cluster = self.enterContext(Cluster(size, flags)).start()
         return cluster, cluster.nodes[0]
@@ -89,7 +91,7 @@ class Revisions(Guarantees):
         self.assertEqual([(event.get("type", "PUT"), event["kv"]["mod_revision"]) for event in events],
                          [("PUT", "2"), ("DELETE", "3")])
 
-    def test_a_watch_from_the_future_changes_no_header_and_gets_no_progress(self):
+    def test_a_watch_from_a_future_revision_changes_no_header_and_gets_no_progress(self):
         _, node = self.start(1)
         stream = Stream(self, node, "watch", {"create_request": {"key": b64("a"), "start_revision": 10**6}},
                         {"progress_request": {}}, {"cancel_request": {}})
@@ -113,7 +115,7 @@ class Revisions(Guarantees):
             revision = put(follower, "a")
             self.assertEqual(int(get(follower, "a", serializable=True)["kvs"][0]["mod_revision"]), revision)
 
-    def test_the_header_of_a_read_of_the_past_has_the_current_revision(self):
+    def test_the_header_of_a_historical_read_has_the_current_revision(self):
         cluster, _ = self.start(3)
         leader, follower = cluster.wait_leader(), followers_of(cluster)[0]
         for _ in range(20):
@@ -169,12 +171,12 @@ class Compaction(Guarantees):
 
 @serial
 class Leaders(Guarantees):
-    def test_only_streams_that_require_a_leader_end_on_a_member_that_is_cut_off(self):
+    def test_only_streams_that_require_a_leader_end_on_a_partitioned_member(self):
         cluster, _ = self.start(3)
         leader, follower = cluster.wait_leader(), followers_of(cluster)[0]
-        bound, free = self.watch(follower, "a", REQUIRE_LEADER), self.watch(follower, "a")
+        leader_required, unrestricted = self.watch(follower, "a", REQUIRE_LEADER), self.watch(follower, "a")
         chaos(follower, "isolate").check_returncode()
-        self.assertEqual(bound.next()["error"]["message"], "etcdserver: no leader")
+        self.assertEqual(leader_required.next()["error"]["message"], "etcdserver: no leader")
         self.assertEqual(call(follower, "kv/range", REQUIRE_LEADER, key=b64("a"), serializable=True)["message"],
                          "etcdserver: no leader")
         stream = Stream(self, follower, "watch", {"create_request": {"key": b64("a")}}, {"progress_request": {}},
@@ -182,15 +184,15 @@ class Leaders(Guarantees):
         self.assertEqual([stream.next().get("created"), stream.next().get("canceled")], [True, True])
         put(leader, "a")
         chaos(follower, "clear").check_returncode()
-        self.assertIn("events", free.next())
+        self.assertIn("events", unrestricted.next())
 
     def test_an_ordinary_election_ends_no_stream(self):
         cluster, _ = self.start(3)
         leader, follower = cluster.wait_leader(), followers_of(cluster)[0]
-        bound = self.watch(follower, "a", REQUIRE_LEADER)
+        leader_required = self.watch(follower, "a", REQUIRE_LEADER)
         leader.kill()
         put(cluster.wait_leader(), "a")
-        self.assertIn("events", bound.next())
+        self.assertIn("events", leader_required.next())
 
     def test_a_stream_that_is_reopened_during_an_election_is_accepted(self):
         cluster, _ = self.start(3, "-election-timeout", "2s")
@@ -204,7 +206,7 @@ class Leaders(Guarantees):
         self.addCleanup(resume.join)
         self.watch(follower, "a", REQUIRE_LEADER)
 
-    def test_a_silent_lease_expires_while_leaders_change_and_a_renewed_one_does_not(self):
+    def test_an_unrenewed_lease_expires_while_leaders_change_and_a_renewed_one_does_not(self):
         cluster, node = self.start(3)
         begin = time.monotonic()
         silent, renewed = (call(node, "lease/grant", TTL=3)["ID"] for _ in range(2))
@@ -254,8 +256,11 @@ class Restores(Guarantees):
         node.client("snapshot", "save", path).check_returncode()
         return path
 
-    def check_jump(self, node, seen):
-        """`seen` is the last revision that a client saw before. Returns the revision of a new write."""
+    def check_revision_bump(self, node, seen):
+        """Checks that the revision was bumped past `seen`, the last one that a client saw.
+
+        Returns the revision of a new write.
+        """
         wait_until("a read", lambda: "header" in get(node, "a"))
         self.assertIn("compact_revision", self.watch(node, "a", start_revision=seen + 1).next())
         revision = put(node, "a")
@@ -271,24 +276,24 @@ class Restores(Guarantees):
                 node.kill()
                 node = self.restore(cluster, backup)
                 self.assertEqual(get(node, "a")["kvs"][0]["value"], b64("v"))
-                seen = self.check_jump(node, seen)
+                seen = self.check_revision_bump(node, seen)
                 leases.add(int(call(node, "lease/grant", TTL=60)["ID"]))
         self.assertEqual(len(leases), 4)
         self.assertLess(max(leases), 2**53)
 
-    def test_the_jump_can_be_given(self):
+    def test_the_revision_bump_is_configurable(self):
         cluster, node = self.start(1)
         revision = put(node, "a")
         backup = self.backup_of(node)
         self.assertEqual(put(self.restore(cluster, backup, "-bump-revision", "100"), "a"), revision + 101)
         self.assertEqual(run_graftd("restore", "-id", "n", "-bump-revision", "0", backup, backup + "0").returncode, 2)
 
-    def test_a_forced_cluster_jumps_once_and_passes_that_on_to_new_members(self):
+    def test_a_forced_cluster_bumps_the_revision_once_and_replicates_it_to_new_members(self):
         cluster, node = self.start(1)
         seen = put(node, "a")
         node.kill()
         wait_until("the forced node", node.start("-force-new-cluster").is_leader)
-        revision = self.check_jump(node, seen)
+        revision = self.check_revision_bump(node, seen)
         node.kill()
         wait_until("the restarted node", node.start("-force-new-cluster").is_leader)
         cluster.nodes.append(Node(cluster, 1).start("-join", f"127.0.0.1:{node.http_port}"))

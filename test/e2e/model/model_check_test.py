@@ -1,6 +1,6 @@
-"""`graftd client check etcd` against graftd and a real etcd, while members fail.
+"""Runs `graftd client check etcd` against graftd and a real etcd while members fail.
 
-GRAFTD_MODEL_CHECK_SECONDS sets the length of a run (default 10). ETCD names the etcd program.
+GRAFTD_MODEL_CHECK_SECONDS sets the length of a run (default 10). ETCD names the etcd binary.
 """
 
 import itertools
@@ -97,7 +97,7 @@ def inject_faults(members, faults, seconds):
             return
         leader = wait_for_leader(members)
         followers = [member for member in members if member is not leader]
-        # A leader has to be away for longer than the election timeout to be replaced.
+        # A leader is replaced only if the fault outlasts the election timeout.
         if target == "leader":
             fault(leader, random.uniform(0.8, 1.4))
         else:
@@ -115,6 +115,7 @@ def describe(report):
 @serial
 class UnderFaults(unittest.TestCase):
     def check(self, members, faults, tolerated=()):
+        """Runs the checker while injecting `faults` and returns its report. Rules in `tolerated` may fail."""
         endpoints = ",".join(f"127.0.0.1:{member.http_port}" for member in members)
         command = [graftd(), "client", "-endpoints", endpoints, "-timeout", "15s", "-o", "json",
                    "check", "etcd", "-compact", "-duration", f"{SECONDS}s"]

@@ -1,4 +1,4 @@
-"""Certificates come and are exchanged while a cluster serves."""
+"""Tests enabling TLS and rotating certificates while a cluster serves requests."""
 
 import json
 import os
@@ -10,18 +10,18 @@ import unittest
 from harness import Cluster, request, run_client, run_graftd, start_graftd, wait_until
 
 
-class Writes(threading.Thread):
-    """One after the other while the context lasts; `write` returns what went wrong."""
+class BackgroundWriter(threading.Thread):
+    """Calls `write(count)` repeatedly during the context. `write` returns an error, or false on success."""
 
     def __init__(self, write):
         super().__init__()
         self.write = write
         self.count = 0
         self.failures = []
-        self.over = threading.Event()
+        self.stopped = threading.Event()
 
     def run(self):
-        while not self.over.wait(0.01):
+        while not self.stopped.wait(0.01):
             try:
                 failure = self.write(self.count)
             except OSError as error:
@@ -29,17 +29,17 @@ class Writes(threading.Thread):
             self.failures += [failure] if failure else []
             self.count += 1
 
-    def go_on(self):
-        enough = self.count + 4
-        wait_until("more writes", lambda: self.count >= enough)
+    def wait_for_progress(self):
+        target = self.count + 4
+        wait_until("more writes", lambda: self.count >= target)
 
     def __enter__(self):
         self.start()
-        self.go_on()
+        self.wait_for_progress()
         return self
 
     def __exit__(self, *_):
-        self.over.set()
+        self.stopped.set()
         self.join()
 
 
@@ -47,34 +47,35 @@ def restart(cluster, node, *flags):
     node.terminate()
     node.start(*flags)
     cluster.wait_leader()
-    wait_until("a write through it", lambda: node.put("back", node.id).status == 200)
+    wait_until("a write through the restarted node", lambda: node.put("back", node.id).status == 200)
 
 
-class Exchange(unittest.TestCase):
-    def test_a_new_authority_fails_no_request(self):
+class Rotation(unittest.TestCase):
+    def test_rotating_the_ca_fails_no_request(self):
         with Cluster(secure=True) as cluster:
             term = cluster.start().wait_leader().status()["term"]
             contexts = [cluster.tls()]
 
             def write(count):
-                answer = request(cluster.nodes[count % 3].http_port, "PUT", "/v1/kv/a", "b",
-                                 tls=contexts[-1])
-                return answer.status != 200 and answer.body
+                response = request(cluster.nodes[count % 3].http_port, "PUT", "/v1/kv/a", "b",
+                                   tls=contexts[-1])
+                return response.status != 200 and response.body
 
-            def step(name, sentence):
+            def step(name, message):
                 before = [len(node.stderr()) for node in cluster.nodes]
                 run_graftd("cert", "renew", cluster.certs(), "-authority", name).check_returncode()
-                cluster.nodes[0].process.send_signal(signal.SIGHUP)  # the others notice it later
+                # The other nodes detect the change by polling.
+                cluster.nodes[0].process.send_signal(signal.SIGHUP)
                 contexts.append(cluster.tls())
-                wait_until(sentence, lambda: all(
-                    sentence in node.stderr()[at:] for node, at in zip(cluster.nodes, before)))
-                time.sleep(1)  # so often the generator looks at its folder, and it tells nobody
+                wait_until(message, lambda: all(
+                    message in node.stderr()[offset:] for node, offset in zip(cluster.nodes, before)))
+                time.sleep(1)  # The benchmark reloads its certificates once a second and does not log it.
 
             bench = start_graftd("client", "-endpoints", cluster.endpoints(), *cluster.credentials(),
                                  "-o", "json", "bench", "-keep", "-rate", "1000", "-reads", "50",
                                  "-warm-up", "0", "-duration", "60s")
             self.addCleanup(bench.kill)
-            with Writes(write) as writes:
+            with BackgroundWriter(write) as writes:
                 step("trust", "2 CAs are trusted")
                 step("switch", "2 CAs are trusted")
                 step("retire", "1 CA is trusted")
@@ -84,34 +85,34 @@ class Exchange(unittest.TestCase):
             self.assertGreater(report["writes"]["per_second"], 100)
             self.assertEqual(cluster.wait_leader().status()["term"], term)
             for node in cluster.nodes:
-                with self.assertRaises(OSError):  # trusts both, and shows the old certificate
+                with self.assertRaises(OSError):  # This client trusts both CAs but presents the old certificate.
                     request(node.http_port, "GET", "/livez", tls=contexts[1])
             restart(cluster, cluster.nodes[2])
 
-    def test_an_open_cluster_is_closed_without_a_pause(self):
+    def test_tls_is_enabled_on_a_running_cluster_without_downtime(self):
         with Cluster() as cluster:
             cluster.start().make_certificates()
             flags = []
 
             def write(count):
-                done = run_client("-endpoints", cluster.endpoints(), *flags, "put", f"k{count}", "v")
-                return done.returncode != 0 and done.stderr
+                result = run_client("-endpoints", cluster.endpoints(), *flags, "put", f"k{count}", "v")
+                return result.returncode != 0 and result.stderr
 
-            with Writes(write) as writes:
+            with BackgroundWriter(write) as writes:
                 for node in cluster.nodes:
                     restart(cluster, node, "-certs", cluster.certs(node.id), "-insecure")
-                    writes.go_on()
+                    writes.wait_for_progress()
                 cluster.secure = True
                 flags += cluster.credentials()
                 for node in cluster.nodes:
-                    writes.go_on()
+                    writes.wait_for_progress()
                     restart(cluster, node)
             self.assertEqual(writes.failures, [])
             self.assertEqual(len(cluster.client("ls", "k").stdout.split()), writes.count)
             for node in cluster.nodes:
                 self.assertEqual(request(node.http_port, "GET", "/livez").error_code, "tls_required")
 
-    def test_a_node_tells_of_a_near_end_and_serves_on_with_a_broken_folder(self):
+    def test_a_node_warns_of_expiry_and_keeps_serving_with_a_corrupt_certificate_file(self):
         with Cluster(1, secure=True) as cluster:
             node = cluster.start().nodes[0]
             run_graftd("cert", "renew", cluster.certs(), "node0", "-days", "7").check_returncode()

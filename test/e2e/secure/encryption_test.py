@@ -1,4 +1,4 @@
-"""With -certs every port speaks TLS, every program can, and who cannot is told what to do."""
+"""Tests that every port and subcommand supports TLS, and that TLS errors explain the fix."""
 
 import contextlib
 import json
@@ -14,7 +14,7 @@ import unittest
 from harness import Cluster, Ports, Vizor, chaos, request, run_client, run_graftd, wait_until
 
 
-def need(program):
+def require_program(program):
     if not shutil.which(program):
         raise unittest.SkipTest(f"needs {program}: scripts/install-deps.sh e2e")
 
@@ -24,28 +24,28 @@ def connect(port, context):
                                server_hostname="127.0.0.1")
 
 
-def vizor_of(cluster, *flags):
+def start_vizor(cluster, *flags):
     return Vizor(cluster.directory, "serve", *cluster.credentials("vizor"), *flags,
                  tls=cluster.tls("anybody"))
 
 
 class Encryption(unittest.TestCase):
-    def succeeds(self, done):
-        self.assertEqual(done.returncode, 0, done.stdout[-500:] + done.stderr)
-        return done.stdout
+    def assert_success(self, result):
+        self.assertEqual(result.returncode, 0, result.stdout[-500:] + result.stderr)
+        return result.stdout
 
-    def test_every_program_speaks_it(self):
+    def test_every_subcommand_works_over_tls(self):
         with Cluster(secure=True) as cluster:
             node = cluster.start().nodes[1]
             large = os.urandom(500_000).hex().encode()
-            self.succeeds(node.client("put", "small", "1"))
+            self.assert_success(node.client("put", "small", "1"))
             self.assertEqual(node.request("PUT", "/v1/kv/large", large).status, 200)
-            self.assertEqual(self.succeeds(cluster.client("-o", "raw", "get", "large")), large)
-            for verb in ("status -cluster", "lock a -- true", "check linearizable -duration 300ms",
-                         f"snapshot save {cluster.directory}/backup", "bench -count 200 -keys 9",
-                         "bench -count 20 -keys 2 -value-size 900000 -reads 50 -connections 2"):
-                self.succeeds(cluster.client(*verb.split()))
-            self.succeeds(chaos(node, "status"))
+            self.assertEqual(self.assert_success(cluster.client("-o", "raw", "get", "large")), large)
+            for subcommand in ("status -cluster", "lock a -- true", "check linearizable -duration 300ms",
+                               f"snapshot save {cluster.directory}/backup", "bench -count 200 -keys 9",
+                               "bench -count 20 -keys 2 -value-size 900000 -reads 50 -connections 2"):
+                self.assert_success(cluster.client(*subcommand.split()))
+            self.assert_success(chaos(node, "status"))
             members = node.request("POST", "/v3/cluster/member/list", "{}").json()["members"]
             self.assertRegex(members[0]["clientURLs"][0], "^https://")
             self.assertEqual(node.terminate(), 0)
@@ -53,109 +53,109 @@ class Encryption(unittest.TestCase):
                 "-join", f"https://127.0.0.1:{cluster.nodes[0].http_port}")[2:])
             self.assertRegex(checked.stdout.decode(), r"(?s)ok +certs .* members +\S+ is reachable")
 
-    def test_who_cannot_is_told_what_to_do(self):
-        with Cluster(1, secure=True) as ours, Cluster(1, secure=True) as other, Cluster(1) as plain:
-            ours.start()
+    def test_tls_errors_explain_the_fix_without_revealing_the_token(self):
+        with Cluster(1, secure=True) as secured, Cluster(1, secure=True) as other, Cluster(1) as plain:
+            secured.start()
             plain.start()
-            shutil.copy(ours.certs("ca.crt"), other.certs("admin"))
-            for cluster, flags, sentence in (
-                    (ours, (), "requires TLS; pass -certs"),
-                    (ours, ("-certs", other.certs("anybody")), "-certs from the same cluster"),
-                    (ours, ("-certs", other.certs("admin")), "does not trust the CA"),
-                    (ours, ("-certs", ours.directory), "has no ca.crt"),
-                    (ours, ("-timeuot", "1s"), "-token TOKEN"),
-                    (plain, ("-certs", ours.certs("admin")), "does not use TLS")):
-                done = run_client("-endpoints", cluster.endpoints(), "-token", "id.hush", *flags,
-                                  "put", "a", "b")
-                self.assertNotEqual(done.returncode, 0)
-                self.assertIn(sentence, done.stderr.decode())
-                self.assertNotIn(b"hush", done.stderr)
-            answer = request(ours.nodes[0].http_port, "GET", "/v1/status")
-            self.assertEqual((answer.status, answer.error_code), (400, "tls_required"))
+            shutil.copy(secured.certs("ca.crt"), other.certs("admin"))
+            for cluster, flags, message in (
+                    (secured, (), "requires TLS; pass -certs"),
+                    (secured, ("-certs", other.certs("anybody")), "-certs from the same cluster"),
+                    (secured, ("-certs", other.certs("admin")), "does not trust the CA"),
+                    (secured, ("-certs", secured.directory), "has no ca.crt"),
+                    (secured, ("-timeuot", "1s"), "-token TOKEN"),
+                    (plain, ("-certs", secured.certs("admin")), "does not use TLS")):
+                result = run_client("-endpoints", cluster.endpoints(), "-token", "id.hush", *flags,
+                                    "put", "a", "b")
+                self.assertNotEqual(result.returncode, 0)
+                self.assertIn(message, result.stderr.decode())
+                self.assertNotIn(b"hush", result.stderr)
+            response = request(secured.nodes[0].http_port, "GET", "/v1/status")
+            self.assertEqual((response.status, response.error_code), (400, "tls_required"))
 
-    def test_a_token_goes_to_nodes_alone(self):
+    def test_the_token_is_sent_to_nodes_but_not_to_vizor(self):
         with socket.create_server(("127.0.0.1", 0)) as node, \
                 socket.create_server(("127.0.0.1", 0)) as vizor:
             run_client("-endpoints", f"127.0.0.1:{node.getsockname()[1]}", "-timeout", "100ms",
                        "-vizor", f"http://127.0.0.1:{vizor.getsockname()[1]}", "get", "a",
                        environment={"GRAFTD_TOKEN": "id.hush"})
-            for listener, is_told in ((node, True), (vizor, False)):
+            for listener, receives_token in ((node, True), (vizor, False)):
                 listener.settimeout(1)
-                with listener.accept()[0] as link:
-                    self.assertEqual(b"Bearer id.hush" in link.recv(9999), is_told)
+                with listener.accept()[0] as connection:
+                    self.assertEqual(b"Bearer id.hush" in connection.recv(9999), receives_token)
 
-    def test_only_who_has_no_choice_gets_http_2(self):
+    def test_alpn_selects_http_2_only_if_the_client_offers_nothing_else(self):
         with Cluster(1, ("-http-threads", "2"), secure=True) as cluster:
             port = cluster.start().nodes[0].http_port
             context = cluster.tls()
             context.maximum_version = ssl.TLSVersion.TLSv1_2
             context.set_alpn_protocols(["h2", "http/1.1"])
-            with connect(port, context) as link, link.makefile("rb") as answers:
-                self.assertEqual(link.selected_alpn_protocol(), "http/1.1")
-                one = b"GET /livez HTTP/1.1\r\nHost: a\r\n"
-                link.sendall((one + b"\r\n") * 1999 + one + b"Connection: close\r\n\r\n")
-                self.assertEqual(answers.read().count(b"HTTP/1.1 200"), 2000)
+            with connect(port, context) as connection, connection.makefile("rb") as responses:
+                self.assertEqual(connection.selected_alpn_protocol(), "http/1.1")
+                probe = b"GET /livez HTTP/1.1\r\nHost: a\r\n"
+                connection.sendall((probe + b"\r\n") * 1999 + probe + b"Connection: close\r\n\r\n")
+                self.assertEqual(responses.read().count(b"HTTP/1.1 200"), 2000)
             context.set_alpn_protocols(["h2"])
-            with connect(port, context) as link:
-                self.assertEqual(link.selected_alpn_protocol(), "h2")
-                link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0")
-                self.assertEqual(link.recv(9)[3], 4)  # its settings
+            with connect(port, context) as connection:
+                self.assertEqual(connection.selected_alpn_protocol(), "h2")
+                connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0")
+                self.assertEqual(connection.recv(9)[3], 4)  # Frame type 4 is SETTINGS.
             self.assertEqual(cluster.nodes[0].terminate(), 0)
 
-    def test_etcdctl_needs_its_usual_flags(self):
+    def test_etcdctl_works_with_its_usual_tls_flags(self):
         if not shutil.which("etcdctl"):
             self.skipTest("needs etcdctl")
         with Cluster(1, secure=True) as cluster:
-            line = ["etcdctl", "--endpoints", f"https://{cluster.start().endpoints()}", "--cacert",
-                    "ca.crt", "--cert", "tls.crt", "--key", "tls.key"]
+            command = ["etcdctl", "--endpoints", f"https://{cluster.start().endpoints()}", "--cacert",
+                       "ca.crt", "--cert", "tls.crt", "--key", "tls.key"]
             large = os.urandom(400_000).hex().encode()
-            for verb in ("put", "get"):
-                said = self.succeeds(subprocess.run([*line, verb, "a"], input=large, timeout=20,
-                                                    cwd=cluster.certs("admin"), capture_output=True))
-            self.assertTrue(said.split() == [b"a", large])
+            for subcommand in ("put", "get"):
+                output = self.assert_success(subprocess.run([*command, subcommand, "a"], input=large, timeout=20,
+                                                            cwd=cluster.certs("admin"), capture_output=True))
+            self.assertTrue(output.split() == [b"a", large])
 
     def test_beats_agents_need_a_certificate(self):
         document = json.dumps({"message": "hello"}).encode()
         window = b"2W\0\0\0\1" + b"2J\0\0\0\1" + len(document).to_bytes(4, "big") + document
         port = Ports.allocate()
-        with Cluster(0, secure=True) as cluster, vizor_of(cluster, f"-beats=127.0.0.1:{port}"):
-            with connect(port, cluster.tls()) as link:
-                link.sendall(window)
-                self.assertEqual(link.recv(6), b"2A\0\0\0\1")
-            with self.assertRaises(OSError), connect(port, cluster.tls("anybody")) as link:
-                link.sendall(window)
-                link.recv(6)
+        with Cluster(0, secure=True) as cluster, start_vizor(cluster, f"-beats=127.0.0.1:{port}"):
+            with connect(port, cluster.tls()) as connection:
+                connection.sendall(window)
+                self.assertEqual(connection.recv(6), b"2A\0\0\0\1")
+            with self.assertRaises(OSError), connect(port, cluster.tls("anybody")) as connection:
+                connection.sendall(window)
+                connection.recv(6)
 
     def test_sslscan_finds_nothing_weak_at_any_port(self):
-        need("sslscan")
+        require_program("sslscan")
         beats = Ports.allocate()
         with Cluster(1, secure=True) as cluster, \
-                vizor_of(cluster, f"-beats=127.0.0.1:{beats}") as vizor:
+                start_vizor(cluster, f"-beats=127.0.0.1:{beats}") as vizor:
             node = cluster.start().nodes[0]
             for port in (node.http_port, node.raft_port, vizor.port, beats):
-                found = subprocess.run(
+                report = subprocess.run(
                     ["sslscan", "--xml=-", f"--certs={cluster.certs('node0')}/tls.crt",
                      f"--pk={cluster.certs('node0')}/tls.key", f"127.0.0.1:{port}"],
                     capture_output=True, text=True, timeout=90, check=True,
-                    restore_signals=False).stdout  # it would die of SIGPIPE
-                self.assertEqual(re.findall(r'<protocol .*version="(.*)" enabled="1"', found),
+                    restore_signals=False).stdout  # sslscan would be killed by SIGPIPE.
+                self.assertEqual(re.findall(r'<protocol .*version="(.*)" enabled="1"', report),
                                  ["1.3"] if port == node.raft_port else ["1.2", "1.3"])
-                ciphers = re.findall(r'<cipher .* cipher="(.*?)".* strength="(.*?)"', found)
-                self.assertTrue(ciphers, found)
+                ciphers = re.findall(r'<cipher .* cipher="(.*?)".* strength="(.*?)"', report)
+                self.assertTrue(ciphers, report)
                 for cipher, strength in ciphers:
                     self.assertRegex(cipher, "^(TLS_|ECDHE-).*(GCM|POLY1305)")
                     self.assertIn(strength, ("strong", "good", "acceptable"))
-                self.assertNotRegex(found, 'vulnerable="1"|compression supported="1"|'
-                                           'renegotiation supported="1" secure="0"')
+                self.assertNotRegex(report, 'vulnerable="1"|compression supported="1"|'
+                                    'renegotiation supported="1" secure="0"')
                 self.assertGreaterEqual(
-                    min(map(int, re.findall(r'<group .* bits="(\d+)"', found))), 128)
+                    min(map(int, re.findall(r'<group .* bits="(\d+)"', report))), 128)
 
     def capture(self, secure):
-        """All that goes to and from the ports of a cluster and its vizor."""
+        """Runs a workload and returns a packet capture of all ports of the cluster and its vizor."""
         with Cluster(secure=secure) as cluster, contextlib.ExitStack() as running:
             tokens = os.path.join(cluster.directory, "tokens")
             token = run_graftd("vizor", "token", tokens, "ada", "ingest").stdout.decode().strip()
-            vizor = running.enter_context(vizor_of(cluster, "-tokens", tokens))
+            vizor = running.enter_context(start_vizor(cluster, "-tokens", tokens))
             url = vizor.url.replace("://", f"://ada:{token}@")
             cluster.flags += ["-vizor", url, "-trace", "full"]
             ports = [vizor.port] + [port for node in cluster.nodes
@@ -166,25 +166,25 @@ class Encryption(unittest.TestCase):
                     stdout=file, stderr=subprocess.PIPE) as dump:
                 try:
                     if b"listening" not in dump.stderr.readline():
-                        self.skipTest("needs the right to capture packets")
+                        self.skipTest("needs permission to capture packets")
                     for node in cluster.start().nodes:
-                        for verb in ("put telltale-key telltale-value", "get telltale-key"):
-                            done = node.client("-vizor", url, *verb.split())
-                            self.assertEqual(done.returncode, 0, done.stderr)
-                            self.assertNotIn(b"did not reach", done.stderr)
+                        for subcommand in ("put telltale-key telltale-value", "get telltale-key"):
+                            result = node.client("-vizor", url, *subcommand.split())
+                            self.assertEqual(result.returncode, 0, result.stderr)
+                            self.assertNotIn(b"did not reach", result.stderr)
                     request(vizor.port, "GET", "/the-last-packet")
 
-                    def whole():
+                    def complete_capture():
                         seen = os.pread(file.fileno(), 1 << 26, 0)
                         return seen if b"/the-last-packet" in seen else None
-                    return wait_until("the end of the capture", whole, interval_s=0.1)
+                    return wait_until("the end of the capture", complete_capture, interval_s=0.1)
                 finally:
                     dump.send_signal(signal.SIGINT)
 
-    def test_a_capture_holds_no_key_and_no_value(self):
-        need("tcpdump")
+    def test_a_packet_capture_contains_no_plaintext(self):
+        require_program("tcpdump")
         plain, secured = self.capture(False), self.capture(True)
         self.assertGreater(len(secured), len(plain) / 4)
-        for word in (b"telltale-key", b"telltale-value", b"graftd peer", b"/ingest", b"node1"):
-            self.assertTrue(word in plain, word)
-            self.assertFalse(word in secured, word)
+        for marker in (b"telltale-key", b"telltale-value", b"graftd peer", b"/ingest", b"node1"):
+            self.assertTrue(marker in plain, marker)
+            self.assertFalse(marker in secured, marker)

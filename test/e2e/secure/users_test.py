@@ -1,4 +1,4 @@
-"""Users, roles and tokens in a cluster that lives: revoked, restarted, restored, asked by etcdctl."""
+"""Tests users, roles and tokens across revocation, restarts and restores, and through etcdctl."""
 
 import json
 import os
@@ -14,20 +14,22 @@ from harness import (EVENTS, Cluster, http_connection, request, run_client, run_
 PASSWORD = b"correct horse"
 
 
-def do(cluster, words, stdin=b""):
-    done = cluster.client(*words.split(), stdin=stdin)
-    assert done.returncode == 0, done.stderr
-    return done.stdout.decode().strip()
+def run_checked(cluster, arguments, stdin=b""):
+    """Runs a client command line as the admin, asserts success and returns its output."""
+    result = cluster.client(*arguments.split(), stdin=stdin)
+    assert result.returncode == 0, result.stderr
+    return result.stdout.decode().strip()
 
 
-def close(cluster):
-    """The token of a user who may write below shop/."""
-    do(cluster, "user set admin admin")
-    do(cluster, "role set shop write=shop/")
-    return do(cluster, "token new till -role shop")
+def enable_auth(cluster):
+    """Enables authentication and returns the token of a user who may write keys with the prefix shop/."""
+    run_checked(cluster, "user set admin admin")
+    run_checked(cluster, "role set shop write=shop/")
+    return run_checked(cluster, "token new till -role shop")
 
 
 def status_of(node, token, method="PUT", path="/v1/kv/shop/a", **headers):
+    """Sends a request without a client certificate. Returns its status, or None if the connection fails."""
     headers |= {"Authorization": "Bearer " + token} if token else {}
     try:
         return request(node.http_port, method, path, "", 8, headers, node.cluster.tls("anybody")).status
@@ -36,19 +38,19 @@ def status_of(node, token, method="PUT", path="/v1/kv/shop/a", **headers):
 
 
 class Users(unittest.TestCase):
-    def test_no_stranger_becomes_the_first_administrator(self):
+    def test_a_client_without_a_certificate_cannot_create_the_first_admin(self):
         for secure in (False, True):
             with Cluster(1, secure=secure) as cluster:
-                done = run_client("-endpoints", cluster.start().endpoints(), *cluster.credentials("anybody"),
-                                  "token", "new", "eve", "-role", "admin")
-                self.assertEqual(done.returncode, 1)
-                self.assertIn(b"certificate", done.stderr)
+                result = run_client("-endpoints", cluster.start().endpoints(), *cluster.credentials("anybody"),
+                                    "token", "new", "eve", "-role", "admin")
+                self.assertEqual(result.returncode, 1)
+                self.assertIn(b"certificate", result.stderr)
                 self.assertEqual(status_of(cluster.nodes[0], ""), 401 if secure else 200)
 
-    def test_it_is_closed_from_the_first_answer_on(self):
-        """Of a node that is sent the state, one that reads it from its disk, and one of a backup."""
-        def is_closed(node):
-            self.assertEqual(401, wait_until("an answer", lambda: {503: None}.get(
+    def test_authentication_is_enforced_from_the_first_response(self):
+        """Covers a node that receives a snapshot, a node that restarts, and a node restored from a backup."""
+        def assert_auth_enabled(node):
+            self.assertEqual(401, wait_until("a response", lambda: {503: None}.get(
                 status := status_of(node, ""), status), interval_s=0))
             wait_until("a write", lambda: status_of(node, token) == 200)
 
@@ -56,31 +58,31 @@ class Users(unittest.TestCase):
         with Cluster(3, flags, secure=True) as cluster:
             first, joiner, restored = cluster.nodes
             first.start()
-            token = close(cluster)
+            token = enable_auth(cluster)
             index = first.status()["commit_index"]
             wait_until("a compacted log", lambda: first.put("a", "1") and first.status()["first_index"] > index)
-            is_closed(joiner.start("-join", f"127.0.0.1:{first.http_port}"))
+            assert_auth_enabled(joiner.start("-join", f"127.0.0.1:{first.http_port}"))
             first.kill()
-            is_closed(first.start())
+            assert_auth_enabled(first.start())
             self.assertEqual(first.request("DELETE", "/v1/kv?prefix=").status, 200)
-            self.assertEqual(do(cluster, "ls"), "")
+            self.assertEqual(run_checked(cluster, "ls"), "")
             backup = os.path.join(cluster.directory, "backup")
-            do(cluster, "snapshot save " + backup)
+            run_checked(cluster, "snapshot save " + backup)
             run_graftd("restore", "-id", restored.id, backup, restored.directory).check_returncode()
-            is_closed(restored.start())
+            assert_auth_enabled(restored.start())
 
     def test_no_restart_without_a_majority_revives_a_revoked_token(self):
         with Cluster(2, secure=True) as cluster:
             first, second = cluster.nodes
             first.start("-snapshot-threshold", "1", "-snapshot-interval", "100ms")
-            token = close(cluster)
+            token = enable_auth(cluster)
             index = first.status()["commit_index"]
             wait_until("a snapshot", lambda: first.status()["snapshot_index"] >= index)
             first.terminate()
             first.start()
             second.start("-join", f"127.0.0.1:{first.http_port}")
             cluster.wait_voters(2)
-            do(cluster, "token revoke " + token)
+            run_checked(cluster, "token revoke " + token)
             cluster.wait_caught_up()
             second.kill()
             first.kill()
@@ -88,22 +90,23 @@ class Users(unittest.TestCase):
             wait_until("its snapshot", lambda: (first.status() or {}).get("applied_index"))
             self.assertEqual(status_of(first, token, "GET", "/v1/kv/shop/a?level=local"), 503)
 
-    def test_the_audit_tells_all_and_no_secret_is_kept(self):
+    def test_the_audit_log_is_complete_and_no_file_contains_a_secret(self):
         with Cluster(1, (*EVENTS, "-trace", "full"), secure=True) as cluster:
-            node, token = cluster.start().nodes[0], close(cluster)
+            node, token = cluster.start().nodes[0], enable_auth(cluster)
 
-            def person(*words, stdin=b""):
-                return run_client("-endpoints", cluster.endpoints(), *cluster.credentials("anybody"), *words,
+            def run_as_user(*arguments, stdin=b""):
+                return run_client("-endpoints", cluster.endpoints(), *cluster.credentials("anybody"), *arguments,
                                   stdin=stdin, environment={"XDG_STATE_HOME": cluster.directory}).returncode
 
-            do(cluster, "user password till", PASSWORD)
-            self.assertEqual(person("login", PASSWORD, stdin=b"till"), 1)
-            self.assertEqual(person("login", "till", stdin=PASSWORD), 0)
-            self.assertEqual((person("put", "shop/a", "1"), person("put", "bank", "1")), (0, 1))
-            self.assertEqual(person("lock", "shop/door", "--", "true"), 0)
-            self.assertEqual((person("logout"), person("get", "shop/a")), (0, 1))
+            run_checked(cluster, "user password till", PASSWORD)
+            self.assertEqual(run_as_user("login", PASSWORD, stdin=b"till"), 1)
+            self.assertEqual(run_as_user("login", "till", stdin=PASSWORD), 0)
+            self.assertEqual((run_as_user("put", "shop/a", "1"), run_as_user("put", "bank", "1")), (0, 1))
+            self.assertEqual(run_as_user("lock", "shop/door", "--", "true"), 0)
+            self.assertEqual((run_as_user("logout"), run_as_user("get", "shop/a")), (0, 1))
             self.assertEqual(status_of(node, token, Origin="https://evil.example"), 403)
-            self.assertEqual(status_of(node, token, "GET", "/v1/leases/"), 400)  # not all of them
+            # An empty ID must not list all leases.
+            self.assertEqual(status_of(node, token, "GET", "/v1/leases/"), 400)
             self.assertNotEqual(node.request("DELETE", "/v1/users/" + token).status, 200)
             self.assertEqual(node.request("DELETE", "/v1/tokens/" + token).status, 200)
             self.assertEqual(request(node.http_port, "GET", "/v1/status").status, 400)
@@ -124,20 +127,21 @@ class Users(unittest.TestCase):
                 for secret in (PASSWORD, token.split(".")[1].encode()):
                     self.assertFalse(secret in file.read_bytes(), file)
 
-    @unittest.skipUnless(shutil.which("etcdctl"), "there is no etcdctl here: apt-get install etcd-client")
-    def test_the_guide_of_etcd_works(self):
+    @unittest.skipUnless(shutil.which("etcdctl"), "etcdctl is not installed: apt-get install etcd-client")
+    def test_the_etcdctl_commands_of_the_etcd_authentication_guide_work(self):
         with Cluster(1, secure=True) as cluster:
-            def etcdctl(words):
-                folder = cluster.certs("admin")
-                own = [] if "--user" in words else [f"--cert={folder}/tls.crt", f"--key={folder}/tls.key"]
+            def etcdctl(arguments):
+                directory = cluster.certs("admin")
+                certificate_flags = [] if "--user" in arguments else [
+                    f"--cert={directory}/tls.crt", f"--key={directory}/tls.key"]
                 return subprocess.run(
-                    ["etcdctl", f"--endpoints=https://{cluster.endpoints()}", f"--cacert={folder}/ca.crt", *own,
-                     *words.split()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                    ["etcdctl", f"--endpoints=https://{cluster.endpoints()}", f"--cacert={directory}/ca.crt",
+                     *certificate_flags, *arguments.split()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                     stderr=subprocess.STDOUT, text=True, timeout=30, check=False).stdout
 
             cluster.start()
             root, ann = "--user root:rootsecret ", "--user ann:annsecret "
-            for words, told in (
+            for arguments, expected in (
                     ("user add root:rootsecret", "created"), ("user add ann:annsecret", "created"),
                     ("user add ann:annsecret", "user name already exists"), ("role add app", "created"),
                     ("role grant-permission app --prefix readwrite app/", "updated"),
@@ -152,10 +156,10 @@ class Users(unittest.TestCase):
                     (ann + "get app/a", "permission denied"), (root + "user revoke-role ann app", "revoked"),
                     (root + "role delete app", "deleted"), (root + "user delete ann", "deleted"),
                     (root + "auth disable", "Authentication Disabled"), ("get app/a", "blue")):
-                self.assertIn(told, etcdctl(words), words)
+                self.assertIn(expected, etcdctl(arguments), arguments)
             # Repeated logins share one token for each thread that serves HTTP.
             threads = 1 + int(os.environ.get("GRAFTD_E2E_HTTP_THREADS", "0"))
-            self.assertIn(do(cluster, "token list").count("root"), range(1, threads + 1))
+            self.assertIn(run_checked(cluster, "token list").count("root"), range(1, threads + 1))
 
 
 @serial
@@ -164,16 +168,16 @@ class Revocation(unittest.TestCase):
         watches = (("GET", "/v1/watch?key=shop/a", None, b"unauthenticated"),
                    ("POST", "/v3/watch", '{"create_request":{"key":"c2hvcC9h"}}', b"invalid auth token"))
         with Cluster(flags=("-http-threads", "2"), secure=True) as cluster:
-            token, streams = close(cluster.start()), []
+            token, streams = enable_auth(cluster.start()), []
             for node in cluster.nodes:
-                for method, path, body, end in watches:
+                for method, path, body, error in watches:
                     connection = http_connection(node.http_port, 8, cluster.tls("anybody"))
                     connection.request(method, path, body, {"Authorization": "Bearer " + token})
                     stream = connection.getresponse()
-                    self.assertNotIn(end, stream.readline())
-                    streams.append((stream, end))
-            began = time.monotonic()
-            do(cluster, "token revoke " + token)
-            for stream, end in streams:
-                self.assertIn(end, stream.read())
-            self.assertLess(time.monotonic() - began, 1)
+                    self.assertNotIn(error, stream.readline())
+                    streams.append((stream, error))
+            begin = time.monotonic()
+            run_checked(cluster, "token revoke " + token)
+            for stream, error in streams:
+                self.assertIn(error, stream.read())
+            self.assertLess(time.monotonic() - begin, 1)
