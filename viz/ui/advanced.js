@@ -1,17 +1,18 @@
-// Puts the expert's views together: the connection feeds the store, the views draw it once a frame.
+// The entry point of the advanced views: creates the Store and the views, schedules drawing, and
+// handles keyboard shortcuts and links. See app.js for an overview of the web UI.
 //
-// In this order of imports the packed page is smallest: what is alike is near each other.
+// The imports are in the order that gives the smallest compressed bundle.
 
 import { Store } from "./core/store.js";
 import { openEventLog } from "./core/files.js";
 import { KeyValueView } from "./views/keyvalues.js";
 import { ChaosView } from "./views/chaos.js";
 import { copyText } from "./views/copy.js";
-import { causeOf, effectsOf, adjacentEvent } from "./core/causes.js";
+import { adjacentEvent, causeOf, effectsOf } from "./core/causes.js";
 import { CompareView } from "./views/compare.js";
 import { resizeHook } from "./core/paint.js";
 import { ChecksView, StatusLineView } from "./views/health_details.js";
-import { createScheduler, createRoundRobin } from "./core/frame_scheduler.js";
+import { createRoundRobin, createScheduler } from "./core/frame_scheduler.js";
 import { bindingOf, keyButton } from "./core/shortcuts.js";
 import { HelpView } from "./views/help.js";
 import { EventsView } from "./views/events.js";
@@ -23,7 +24,7 @@ import { ScrubberView } from "./views/scrub.js";
 import { toggleWord } from "./core/filter.js";
 import { formatCount } from "./core/time.js";
 import { MetricsView } from "./views/metrics.js";
-import { Player, createSeeker } from "./core/cursor.js";
+import { createSeeker, Player } from "./core/cursor.js";
 import { InspectorView } from "./views/inspector.js";
 import { createFrame, TABS } from "./views/advanced_frame.js";
 import { createUrlSync } from "./views/view_state.js";
@@ -31,14 +32,15 @@ import { summarizeCursor } from "./views/cursor_summary.js";
 import { readHash } from "./core/url.js";
 import { SpaceTimeView } from "./views/spacetime.js";
 import { isAdvanced, titleOf, VIEWS } from "./core/view_registry.js";
-import { attachStore, timeline, loadStylesheet } from "./core/shell.js";
+import { attachStore, loadStylesheet, timeline } from "./core/shell.js";
 import { byId, delegateClick, setAttribute, setText } from "./core/dom.js";
-import { VIOLATION, ELECTION, FAULT, NOTABLE, PRESENT } from "./core/schema.js";
+import { ELECTION, FAULT, NOTABLE, PRESENT, VIOLATION } from "./core/schema.js";
 
-/** Ages and rates are drawn again this often, also when nothing comes; all else when it changed. */
+/** The redraw interval of ages and rates. Everything else is redrawn only when it changes. */
 const TICK_MS = 500;
 
 /**
+ * Registers a custom element and returns its instance in the document.
  * @template {HTMLElement} T
  * @param {string} tag
  * @param {new () => T} view
@@ -78,13 +80,13 @@ findBox.after(keyButton("N", "‹"), keyButton("n", "›"));
 const menu = /** @type {HTMLDetailsElement} */ (byId("others"));
 /** @type {NodeListOf<HTMLElement>} */
 const tabs = document.querySelectorAll("#tabs [data-view]");
-/** As in advanced.css: there is no room for tabs. */
+/** Matches when the window is too narrow for tabs. Must agree with advanced.css. */
 const narrow = matchMedia("(max-width: 899px)");
 
 // ---- drawing ----
 
 /**
- * What a frame has time for while events stream in; first, what is most urgent.
+ * The groups of views, most urgent first. While events stream in, each frame draws one group.
  * @type {{draw: (store: Store, now: number) => void}[][]}
  */
 const parts = [
@@ -111,7 +113,7 @@ function draw() {
   urgent = false;
 }
 
-/** Whether nobody sees the views. */
+/** Returns true if the browser tab is hidden or the home view is shown. */
 function isHidden() {
   return document.hidden || !isAdvanced(location.hash);
 }
@@ -119,7 +121,7 @@ function isHidden() {
 let summaryKey = "";
 let notice = "";
 
-/** Headline and nodes show the moment at the cursor, too. */
+/** Passes the cluster state at the cursor to the headline, and the store's notice to the banner. */
 function publishCursor() {
   const { selected, paused, shownState } = store;
   const past = selected >= 0 || paused !== null;
@@ -133,7 +135,7 @@ function publishCursor() {
   timeline.onChange();
 }
 
-/** Nothing came: only ages and rates are other than before. */
+/** Redraws ages and rates if nothing was drawn since the last tick. */
 function drawAges() {
   if (!drawn && !isHidden()) {
     [statusLine, cluster, metrics].forEach((view) => view.draw(store, Date.now()));
@@ -169,13 +171,13 @@ function drawControls() {
 const scheduler = createScheduler(draw, () => urgent);
 store.onChange = (/** @type {boolean|undefined} */ streamed) => {
   changes += 1;
-  // What the user does is drawn in the next frame, as a whole.
+  // After user input, all views are drawn in the next frame.
   urgent ||= !streamed;
   scheduler.request();
 };
 resizeHook.notify = store.onChange;
 
-// ---- what the user can do ----
+// ---- user actions ----
 
 /** @param {string} text */
 function setFilter(text) {
@@ -203,7 +205,7 @@ function toggleNodeFilter(name) {
 }
 
 /**
- * Moves the cursor of all views to an event.
+ * Stops playback and moves the cursor to event `n`. Does nothing if `n` is negative.
  * @param {number} n
  */
 function selectEvent(n) {
@@ -216,13 +218,17 @@ function selectEvent(n) {
 
 const { jump, find: findText, openLinkedEvent } = createSeeker(store, selectEvent);
 
-/** @param {1|-1} direction */
+/**
+ * Searches for the text in the search box, or focuses the box if it is empty.
+ * @param {1|-1} direction
+ */
 function find(direction) {
   if (findBox.value === "") findBox.focus();
   else void findText(findBox.value, direction);
 }
 
 /**
+ * Moves the cursor to the next or previous event that has one of `flags` (core/schema.js).
  * @param {1|-1} direction
  * @param {number} flags
  */
@@ -230,6 +236,7 @@ function step(direction, flags) {
   selectEvent(store.journal.nearest(store.cursor, direction, flags));
 }
 
+/** Leaves the innermost mode: menu, text box, event details, causal highlighting or selection. */
 function escape() {
   if (menu.open) return void (menu.open = false);
   const box = [filterBox, findBox].find((input) => input === document.activeElement);
@@ -244,7 +251,7 @@ function escape() {
 // ---- keys and buttons ----
 
 /**
- * By the first key of a binding.
+ * The actions, indexed by the first key of their binding in core/shortcuts.js.
  * @type {Record<string, (key: string) => void>}
  */
 const ACTIONS = {
@@ -304,8 +311,9 @@ const ACTIONS = {
 };
 
 /**
+ * Runs the action for a key.
  * @param {string} key
- * @returns whether it does something
+ * @returns False if the key has no action.
  */
 export function handleKey(key) {
   const action = ACTIONS[bindingOf(key)?.keys[0] ?? ""];
@@ -347,7 +355,7 @@ statusLine.onChecks = () => setView("checks");
 /** @type {typeof timeline.file} */
 let shownFile = null;
 
-/** Shows the events of files that were opened instead of those of a live vizor. */
+/** Replaces the live events with those of the files that the user opened, if any. */
 export function showFile() {
   const { file } = timeline;
   if (!file || file === shownFile) return;
@@ -357,6 +365,7 @@ export function showFile() {
   store.changed();
 }
 
+/** Applies the view, filter and cursor position in the URL fragment. */
 function readLink() {
   const link = readHash(location.hash);
   Object.assign(store, { mode: link.mode, view: link.view });
@@ -368,11 +377,11 @@ function readLink() {
     });
   }
   setFilter(link.filter);
-  // The moment is not chosen yet: the address keeps it until it is.
+  // The linked event may still be loading. An update now would remove it from the URL.
   cancelUrlUpdate();
 }
 
-/** The views are in front: they show what the address says. */
+/** Shows the state that the URL describes. Called whenever the URL selects an advanced view. */
 export function enter() {
   summaryKey = "";
   readLink();

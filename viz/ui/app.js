@@ -1,10 +1,52 @@
-// Puts the first screen together: is it well, who leads, what happened last. The expert's views are
-// loaded when one is opened.
+// The entry point of vizor's web UI, and an overview of the module.
+//
+// The UI shows a Raft cluster that reports to vizor, or log files that the user opens. It consists
+// of plain ES modules and custom elements, without a framework or a required build step. Types are
+// JSDoc comments that TypeScript checks. cmake/embed_ui.cmake bundles the files into the binary.
+//
+// The UI has two levels. The URL fragment selects one (core/view_registry.js):
+//
+// * The home view (this file) shows the cluster's health, its leaders and the incident timeline.
+//   vizor detects the incidents and writes their text. The Timeline class (core/timeline.js) holds
+//   that data and the user's selection.
+// * The advanced views (advanced.js) show individual events, Raft logs, keys, messages and metrics.
+//   They are loaded on first use, so the home view must not import them. The Store class
+//   (core/store.js) holds their state.
+//
+// Data flows in one direction. One WebSocket (core/net.js) delivers vizor's messages to the
+// Timeline and the Store, and user input calls their methods. Each change schedules a frame, in
+// which the draw() methods of the views (views/) read the state and update the DOM or a canvas.
+// Most views keep a `key` that identifies the data they drew last, and return early if it has not
+// changed. Older events are fetched over HTTP when a view needs them.
+//
+// The Store keeps a compact index of up to a million events (core/journal.js) and caches the
+// complete events that were used recently (core/payloads.js). To show the cluster at an earlier
+// event, it replays events from the nearest keyframe (core/replay.js, core/model.js).
+//
+// Terms and units used in all files:
+//
+// * The event log is vizor's ordered list of the events of all nodes. An event's ordinal, `n`, is
+//   its position in that list. An ordinal of -1 means "no event".
+// * The cursor is the event at which all advanced views show the cluster. It follows the latest
+//   event until the user pauses or selects an event.
+// * A fold is a range of ordinals whose events the UI has not loaded. It occupies one table row.
+// * Routine events are heartbeats, their replies and periodic statistics. They are hidden by
+//   default.
+// * Event times (`at`) are microseconds on the cluster's clocks. Browser times (`now`) are
+//   milliseconds unless a comment says otherwise.
+//
+// Rules, most of which test/unit/hygiene.test.mjs enforces:
+//
+// * Keys, values, node IDs and log lines are untrusted. They pass through core/sanitize.js and
+//   enter the DOM only as text nodes or allow-listed attributes (core/dom.js).
+// * All URLs are relative, because a reverse proxy may serve the UI under a path prefix. Nothing is
+//   loaded from another origin.
+// * index.html preloads exactly the modules that the home view imports.
 
-import { byId, el, delegateClick, setAttribute, setText, toggleDialog } from "./core/dom.js";
+import { byId, delegateClick, el, setAttribute, setText, toggleDialog } from "./core/dom.js";
 import { isAdvanced, VIEWS } from "./core/view_registry.js";
 import { openLogs } from "./core/log_upload.js";
-import { connection, keys, timeline, loadStylesheet } from "./core/shell.js";
+import { connection, keys, loadStylesheet, timeline } from "./core/shell.js";
 import { INCIDENTS_MAX } from "./core/timeline.js";
 import { cycleTheme, initTheme } from "./core/theme.js";
 import { DetailLinksView } from "./views/detail_links.js";
@@ -17,7 +59,7 @@ import { LeaderTimelineView } from "./views/leader_timeline.js";
 import { StatusBar } from "./views/status_bar.js";
 import { plainText } from "./views/rich_text.js";
 
-/** Ages are drawn again this often, also when nothing comes. */
+/** The redraw interval, which keeps ages current while no messages arrive. */
 const TICK_MS = 1000;
 const ANNOUNCE_EVERY_MS = 1000;
 const PLAY_STEP_MS = 1800;
@@ -29,15 +71,19 @@ const EMPTY_SUMMARY = { at: 0, level: "", title: [["Nothing has happened here ye
   facts: ["vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
     "why. Three ways to start:"], members: [], states: [], votes: [], member: "" };
 
-/** What stands in the headline's place, where there is none. @type {Record<string, string>} */
+/**
+ * The headline for each connection phase while there is no cluster to show.
+ * @type {Record<string, string>}
+ */
 const PLACEHOLDERS = { refused: "Incompatible vizor version",
   file: "No cluster found in these logs" };
 
 /**
+ * Registers a custom element and returns its instance in index.html, or a new instance.
  * @template {HTMLElement} T
  * @param {string} tag
  * @param {new () => T} view
- * @param {string} [label] of those that are a region of the page
+ * @param {string} [label] If given, the element becomes an ARIA region with this name.
  * @returns {T}
  */
 function defineView(tag, view, label) {
@@ -68,7 +114,7 @@ byId("story").append(leadersView, columns, fileInput);
 
 let [announced, announcedAt, drawScheduled, lessonsOpened] = ["", 0, false, false];
 
-/** Tells a screen reader how it is now, when that has changed. */
+/** Announces a changed headline to screen readers, at most once per ANNOUNCE_EVERY_MS. */
 function announce() {
   const text = (timeline.summary?.title ?? []).map(plainText).join(" ");
   if (text === announced || Date.now() - announcedAt < ANNOUNCE_EVERY_MS) return;
@@ -82,7 +128,7 @@ function draw() {
   lessonsOpened ||= timeline.hasLessons;
   const { summary, phase } = timeline;
   const isEmpty = summary === null && timeline.received && phase.name === "live";
-  // Where there is nothing, the expert's views have nothing either.
+  // Without a cluster the advanced views would be empty, so the home view is shown instead.
   const level = isAdvanced(location.hash) && !isEmpty ? "expert" : "story";
   setAttribute(document.body, "data-level", level);
   healthView.draw(isEmpty ? EMPTY_SUMMARY : summary,
@@ -107,11 +153,11 @@ timeline.onChange = () => {
   drawScheduled = true;
 };
 
-// ---- what the reader can do ----
+// ---- user actions ----
 
 let urlTimer = 0;
 
-/** The address has what is chosen, so that it can be sent to somebody. */
+/** Writes the selected incident and step to the URL, so that the user can share the link. */
 function writeUrl() {
   clearTimeout(urlTimer);
   const { selectedId, stepIndex } = timeline;
@@ -122,13 +168,16 @@ function writeUrl() {
   history.replaceState(null, "", hash || location.pathname);
 }
 
-/** Not at once: a browser takes only so many addresses. */
+/** Calls writeUrl() after a delay, because browsers rate-limit history updates. */
 function scheduleUrlUpdate() {
   clearTimeout(urlTimer);
   urlTimer = setTimeout(writeUrl, URL_DEBOUNCE_MS);
 }
 
-/** @param {boolean} scroll whether it leads to an incident that may be out of view */
+/**
+ * Updates the URL after the selection has changed. Always returns true.
+ * @param {boolean} scroll Whether to scroll the open incident into view.
+ */
 function afterSelect(scroll) {
   scheduleUrlUpdate();
   if (!scroll) return true;
@@ -146,7 +195,7 @@ function stopPlayback() {
   timeline.playing = false;
 }
 
-/** Goes through the open incident, row by row. */
+/** Starts or stops playing the steps of the open incident. */
 function togglePlayback() {
   const advance = () => {
     timeline.playing = timeline.moveStep(1);
@@ -161,7 +210,10 @@ function togglePlayback() {
   advance();
 }
 
-/** @param {() => HTMLDialogElement} create */
+/**
+ * Shows a new modal dialog, or closes the dialog that is already open.
+ * @param {() => HTMLDialogElement} create
+ */
 function showDialog(create) {
   const open = /** @type {HTMLDialogElement|null} */ (document.querySelector("dialog[open]"));
   if (open) return open.close();
@@ -171,7 +223,7 @@ function showDialog(create) {
   toggleDialog(element);
 }
 
-/** Opens the lessons above the story, or closes them. */
+/** Opens or closes the lessons above the timeline. */
 async function toggleLessons() {
   const open = document.querySelector("vizor-learn");
   const hidden = isAdvanced(location.hash);
@@ -182,7 +234,10 @@ async function toggleLessons() {
   byId("story").prepend(await createLessonsView() ?? "");
 }
 
-/** @param {File[]} files */
+/**
+ * Disconnects from the live cluster and shows the log files. Errors appear in the banner.
+ * @param {File[]} files
+ */
 async function openFiles(files) {
   if (files.length === 0) return;
   timeline.notice = "Reading …";
@@ -202,7 +257,10 @@ async function openFiles(files) {
   timeline.onChange();
 }
 
-/** What both levels have. @type {Record<string, () => void>} */
+/**
+ * The shortcuts that work in both the home view and the advanced views.
+ * @type {Record<string, () => void>}
+ */
 const SHARED_ACTIONS = {
   o: () => fileInput.click(),
   L: () => (timeline.hasLessons ? void toggleLessons() : showDialog(lessonsDialog)),
@@ -212,7 +270,7 @@ const SHARED_ACTIONS = {
   },
 };
 
-/** @type {Record<string, () => unknown>} */
+/** The shortcuts of the home view. @type {Record<string, () => unknown>} */
 const ACTIONS = {
   "[": () => timeline.moveIncident(1) && afterSelect(true),
   "]": () => timeline.moveIncident(-1) && afterSelect(true),
@@ -231,7 +289,10 @@ const ACTIONS = {
   "?": () => showDialog(legendDialog),
 };
 
-/** @param {string} key */
+/**
+ * Runs the action for a key. Returns false if the key has no action.
+ * @param {string} key
+ */
 function handleKey(key) {
   const view = /^\d$/.test(key) && VIEWS.at(Number(key) - 1);
   if (view) location.hash = `view=${view}`;
@@ -260,13 +321,14 @@ addEventListener("drop", (drop) => {
   void openFiles([...(drop.dataTransfer?.files ?? [])]);
 });
 
-// ---- the two levels ----
+// ---- switching between the home view and the advanced views ----
 
 async function loadAdvanced() {
   void loadStylesheet("advanced.css");
   return import("./advanced.js");
 }
 
+/** Shows the level that the URL fragment selects and directs keyboard input to that level. */
 async function route() {
   const { hash } = location;
   stopPlayback();
@@ -293,19 +355,20 @@ async function route() {
   timeline.onChange();
 }
 
-// ---- the story as it is known ----
+// ---- loading and caching the timeline ----
 
-/** What this browser remembers is there before vizor answers. */
+/** Shows the timeline cached in localStorage until vizor responds. */
 function loadCache() {
   try {
     const cached = localStorage.getItem(CACHE_KEY);
     if (cached) timeline.replace(JSON.parse(cached));
   } catch {
-    // As on the first visit.
+    // Storage is unavailable or corrupt: start without a cached timeline.
   }
   timeline.received = false;
 }
 
+/** Caches a live timeline in localStorage, unless it is too large. */
 function saveCache() {
   const { members, now: last, leaders: all, incidents, healthy_periods, source, received } =
     timeline;
@@ -314,7 +377,7 @@ function saveCache() {
   try {
     localStorage.setItem(CACHE_KEY, text);
   } catch {
-    // A browser that keeps nothing waits for vizor.
+    // Without storage, the next visit waits for vizor.
   }
 }
 
@@ -323,7 +386,7 @@ async function fetchTimeline() {
     const response = await fetch(`api/story?n=${INCIDENTS_MAX}`, { cache: "no-store" });
     if (response.ok && timeline.source === "") timeline.mergeFetched(await response.json());
   } catch {
-    // The connection tells that vizor is gone.
+    // The WebSocket connection already reports that vizor is unreachable.
   }
 }
 

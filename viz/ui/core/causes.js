@@ -1,12 +1,13 @@
-// Why something happened: an event names its cause on the same node, and a receipt's cause is the
-// sending of the message. Both are found in the journal's columns, without the whole events. What
-// only heartbeats led to is routine: most of an idle stream, and hidden by default.
+// Finds the causes and effects of events, and classifies routine events.
+//
+// An event names its cause on the same node, and the cause of a received message is the event that
+// sent it. Both are resolved from the journal's columns, without the complete events.
 
 import { CHUNK_ROWS } from "./journal.js";
 import { RepeatGrouper } from "./repeats.js";
 import { FOLD, PRESENT } from "./schema.js";
 
-/** As far as a cause is looked for, in events. */
+/** The maximum number of events to scan for a cause. */
 const CAUSE_SEARCH_MAX = 50_000;
 const CHAIN_MAX = 64;
 const EFFECTS_MAX = 50;
@@ -17,7 +18,7 @@ const HEARTBEATS_MAX = 8192;
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
 /**
- * The event, its cause, the cause of that, and so on.
+ * Returns `n` followed by its cause, the cause of that, and so on, up to CHAIN_MAX ordinals.
  * @param {Journal} journal
  * @param {number} n
  */
@@ -32,7 +33,7 @@ export function causalChain(journal, n) {
 }
 
 /**
- * The event that led to this one; -1 if there is none or it is not loaded.
+ * Returns the ordinal of the direct cause of event `n`, or -1 if there is none or it is not loaded.
  * @param {Journal} journal
  * @param {number} n
  */
@@ -48,7 +49,7 @@ export function causeOf(journal, n) {
 }
 
 /**
- * What this event led to directly.
+ * Returns the ordinals of the events that event `n` caused directly.
  * @param {Journal} journal
  * @param {number} n
  */
@@ -69,7 +70,7 @@ export function effectsOf(journal, n) {
 }
 
 /**
- * The next or previous event of the same node.
+ * Returns the ordinal of the next or previous event on the same node, or -1.
  * @param {Journal} journal
  * @param {number} n
  * @param {1|-1} step
@@ -80,7 +81,7 @@ export function adjacentEvent(journal, n, step) {
 }
 
 /**
- * The event with this id; -1 if it is not loaded.
+ * Returns the ordinal of the event with this ID (see idOf), or -1 if it is not loaded.
  * @param {Journal} journal
  * @param {string} id
  */
@@ -98,7 +99,8 @@ export function findEvent(journal, id) {
 }
 
 /**
- * "node/inc/seq"; a log line has neither life nor number, but its place in vizor's record.
+ * Returns the event's ID, "node/incarnation/sequence". An event parsed from a log line has neither
+ * an incarnation nor a sequence number, and uses 0 and its ordinal instead.
  * @param {ClusterEvent} event
  */
 export function idOf({ node, inc = 0, n, seq = n }) {
@@ -106,6 +108,7 @@ export function idOf({ node, inc = 0, n, seq = n }) {
 }
 
 /**
+ * Returns the first matching ordinal in the direction `step`, starting at `from`, or -1.
  * @param {Journal} journal
  * @param {number} from
  * @param {1|-1} step
@@ -121,6 +124,7 @@ function search(journal, from, step, matches) {
 }
 
 /**
+ * Returns the fields of event `n` that identify it and its cause, or null if it is not loaded.
  * @param {Journal} journal
  * @param {number} n
  */
@@ -137,16 +141,15 @@ function columns(journal, n) {
 
 /** @typedef {NonNullable<ReturnType<typeof columns>>} Columns */
 
-// ---- what is routine ----
+// ---- routine events ----
 
 /**
- * Which events are routine: heartbeats, the answers to them, their timers, and the figures that
- * each node reports once a second.
+ * Classifies events as routine: heartbeats, their replies and timers, successful quorum checks, and
+ * the statistics that each node reports once per second.
  *
- * An answer does not say what it answers. On the node that sends it the cause is the heartbeat's
- * receipt; on the node that receives it the message id is the one that was sent. What the leader
- * then notes about its follower is caused by the answer's receipt. What came before the piece that
- * is looked at is not known: an answer to it is not routine here.
+ * A reply does not name its request, so this class follows the causal chain. On the follower, the
+ * reply is caused by the received heartbeat. On the leader, the reply has the same message ID, and
+ * it causes the progress update. A reply is not routine if this object never saw the heartbeat.
  */
 export class Heartbeats {
   constructor() {
@@ -157,7 +160,7 @@ export class Heartbeats {
   }
 
   /**
-   * Whether the message that an event tells of is a heartbeat.
+   * Returns true if the event refers to a message that was sent as a heartbeat.
    * @param {ClusterEvent} event
    */
   isHeartbeat(event) {
@@ -165,7 +168,7 @@ export class Heartbeats {
   }
 
   /**
-   * Call once for each event, in order.
+   * Returns true if the event is routine. Must be called once for each event, in order.
    * @param {ClusterEvent} event
    */
   isRoutine(event) {
@@ -215,7 +218,7 @@ function causeIdOf(event) {
   return `${event.node}/${event.inc}/${event.cause ?? 0}`;
 }
 
-/** A set that forgets its oldest half when it is full. */
+/** A bounded set that evicts the older half of its items when it is full. */
 class RecentSet {
   constructor() {
     /** @type {Set<string>} */

@@ -1,5 +1,5 @@
-// Moves the cursor: to what may not be loaded, as the event of a link, a far time or a text in the
-// whole record, and on by itself.
+// Moves the cursor to events that may have to be loaded first, such as search results and link
+// targets, and advances the cursor during playback.
 
 import { findEvent } from "./causes.js";
 import { PRESENT } from "./schema.js";
@@ -7,12 +7,13 @@ import { findNearest } from "./search.js";
 
 const LINK_WAIT_MS = 5000;
 const LINK_LOADS_MAX = 40;
-/** So long the page says that a search began anew. */
+/** How long the notice about a search stays visible. */
 const NOTICE_MS = 5000;
 
 /** @typedef {import("./store.js").Store} Store */
 
 /**
+ * Returns functions that load an event if necessary and then pass its ordinal to `selectEvent`.
  * @param {Store} store
  * @param {(n: number) => void} selectEvent
  */
@@ -25,8 +26,8 @@ export function createSeeker(store, selectEvent) {
   };
 
   /**
-   * Goes to the nearest event that holds the text, in the whole record; after the last one to the
-   * first again.
+   * Selects the nearest event in the entire event log that contains the text. The search wraps
+   * around at the ends.
    * @param {string} text
    * @param {1|-1} step
    */
@@ -55,9 +56,10 @@ export function createSeeker(store, selectEvent) {
   };
 
   /**
-   * Finds the event of a link, loading earlier ones as far as needed.
+   * Selects the event that a link refers to, loading earlier events as needed. Sets a notice if the
+   * event is not found.
    * @param {string} id
-   * @param {number} near its ordinal when the link was made; -1 if it is not known
+   * @param {number} near The event's ordinal when the link was created, or -1 if unknown.
    */
   const openLinkedEvent = async (id, near) => {
     const isEmpty = () => store.journal.count === 0;
@@ -81,11 +83,11 @@ function sleep(ms) {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** Moves the cursor on in proportion to the time between the events. */
+/** Plays events back by advancing the cursor in proportion to the time between them. */
 export class Player {
   /**
    * @param {Store} store
-   * @param {() => number} speed how fast, 1 is as it happened
+   * @param {() => number} speed Returns the playback speed; 1 is real time.
    * @param {(n: number) => void} onMove
    */
   constructor(store, speed, onMove) {

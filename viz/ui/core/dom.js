@@ -1,4 +1,5 @@
-// The only place that makes elements. Text goes in as text nodes, attributes by an allow-list.
+// Helpers that create and update DOM elements, and the icon set. Strings become text nodes and
+// attributes must be on an allow-list, so untrusted data cannot inject markup.
 
 import { sanitize } from "./sanitize.js";
 
@@ -13,6 +14,8 @@ const ATTRIBUTES = new Set([
 /** @typedef {Record<string, string|number|boolean|null|undefined>} Attributes */
 
 /**
+ * Creates an HTML element. Skips attributes and children that are null, undefined or false. Throws
+ * if an attribute is not on the allow-list.
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
  * @param {Attributes} [attributes]
@@ -25,6 +28,7 @@ export function el(tag, attributes = {}, ...children) {
 }
 
 /**
+ * Creates an SVG element, with the same rules as el().
  * @template {keyof SVGElementTagNameMap} K
  * @param {K} tag
  * @param {Attributes} [attributes]
@@ -70,7 +74,8 @@ export function muted(...children) {
 }
 
 /**
- * Text of a stranger, apart from its surroundings in direction and made visible.
+ * Returns an element for untrusted text, which is sanitized and isolated from the direction of the
+ * surrounding text.
  * @param {unknown} text
  * @param {number} [max]
  */
@@ -80,7 +85,7 @@ export function bdi(text, max) {
 
 /**
  * @param {Child} text
- * @param {string} label for those who do not see it
+ * @param {string} label The name for screen readers.
  * @param {() => void} action
  */
 export function smallButton(text, label, action) {
@@ -90,7 +95,7 @@ export function smallButton(text, label, action) {
 }
 
 /**
- * The line above a view.
+ * Returns the title bar of a view.
  * @param {string} title
  * @param {...Child} rest
  */
@@ -99,8 +104,8 @@ export function panelHead(title, ...rest) {
 }
 
 /**
- * Room that scrolls where its content is wider: reached by keys, too.
- * @param {string} name its class
+ * Returns a scrollable region that can be reached with the keyboard.
+ * @param {string} name The CSS class.
  * @param {string} label
  * @param {Child} content
  */
@@ -109,7 +114,7 @@ export function scrollBox(name, label, content) {
 }
 
 /**
- * A dialog with a title and a way out.
+ * Returns a dialog with a title and a Close button.
  * @param {string} title
  * @param {...Child} rest
  */
@@ -136,8 +141,8 @@ export function byId(id) {
 }
 
 /**
- * Sets text only where it differs, and keeps its node: a new one costs style and layout. An icon
- * that stood there gives way.
+ * Sets the text of `node` if it differs. Reuses the existing text node, because a new one forces
+ * style and layout work. If the first child is an element, all children are replaced.
  * @param {Node} node
  * @param {string} text
  */
@@ -148,6 +153,7 @@ export function setText(node, text) {
 }
 
 /**
+ * Sets an allow-listed attribute if its value differs, or removes it if `value` is null.
  * @param {Element} node
  * @param {string} name
  * @param {string|number|boolean|null} value
@@ -160,7 +166,8 @@ export function setAttribute(node, name, value) {
 }
 
 /**
- * Calls with the attribute of what was clicked, or of what that is in.
+ * Listens for clicks inside `element`. Calls `action` with the value of the attribute `name` on the
+ * closest ancestor of the target that has it, and with that ancestor.
  * @param {Element|Document} element
  * @param {string} name
  * @param {(value: string, element: Element) => void} action
@@ -172,9 +179,12 @@ export function delegateClick(element, name, action) {
   });
 }
 
-// ---- icons: no font, no emoji, the same on every machine ----
+// ---- icons ----
 
-/** @type {Record<string, string>} strokes on 16 × 16 */
+/**
+ * SVG path data on a 16 × 16 grid. Unlike fonts and emoji, paths look the same on every machine.
+ * @type {Record<string, string>}
+ */
 const PATHS = {
   crown: "M3 12.6h10M2.9 10.4 2 4.6l3.5 2.5L8 3l2.5 4.1L14 4.6l-.9 5.8z",
   ballot: "M3 2.5h10v11H3zM5.5 8l2 2 3.5-4.5",
@@ -220,7 +230,7 @@ export function icon(name) {
 }
 
 /**
- * Another icon in the same place.
+ * Changes the shape of an element that icon() created.
  * @param {Element} element
  * @param {string} name
  */
@@ -231,7 +241,7 @@ export function setIcon(element, name) {
 
 /**
  * @param {string} name
- * @returns {string} the path's data, for places that change an icon in place
+ * @returns {string} The icon's SVG path data; a dot if the name is unknown.
  */
 export function iconPath(name) {
   return PATHS[name] ?? PATHS["dot"] ?? "";

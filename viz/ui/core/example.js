@@ -1,4 +1,4 @@
-// What it looks like when a leader stops, for those who have no cluster yet: of a recorded run.
+// A recorded leader failover, shown as an example while no cluster has reported.
 
 const AT = 1_764_019_545_469_000;
 const states = (/** @type {string[]} */ ...specs) => specs.map((spec) => {

@@ -1,6 +1,5 @@
-// A record as a file. Lines of JSON are opened, as nodes write them or as this page exports them.
-// What is loaded becomes such lines, a log with vector clocks for ShiViz, or one HTML file that
-// shows itself without a server.
+// Imports events from NDJSON, as written by nodes or by an earlier export. Exports events as
+// NDJSON, as a ShiViz log with vector clocks, or as a self-contained HTML file.
 
 import { PROTOCOL_VERSION } from "./net.js";
 import { source } from "./payloads.js";
@@ -21,12 +20,13 @@ const BATCH = 5000;
  */
 
 /**
- * Shows a record instead of a live vizor.
+ * Replaces the store's events with those in the NDJSON `text`, by simulating vizor's messages.
+ * Returns a notice for the user: the number of events read, or the reason why there are none.
  * @param {import("./store.js").Store} store
  * @param {string} text
  * @param {string} name
  * @param {number} now ms
- * @param {any} [savedState] the cluster as it was when the file was made
+ * @param {any} [savedState] The cluster state at the time of the export.
  */
 export function openEventLog(store, text, name, now, savedState) {
   const { events, invalid, firstError, truncated } = readLines(text);
@@ -52,6 +52,7 @@ export function openEventLog(store, text, name, now, savedState) {
 }
 
 /**
+ * Parses NDJSON into ordered events with consecutive ordinals.
  * @param {string} text
  * @returns {ParsedLog}
  */
@@ -71,7 +72,7 @@ function readLines(text) {
     }
   }
   if (events.some((event) => event.n < 0)) events.sort(byClock);
-  // A part of a longer record keeps its ordinals, if none is missing.
+  // An excerpt of a longer event log keeps its ordinals if they are contiguous.
   const first = Math.max(events[0]?.n ?? 0, 0);
   const contiguous = events.every((event, i) => event.n === first + i);
   events.forEach((event, i) => (event.n = i + (contiguous ? first : 0)));
@@ -79,6 +80,7 @@ function readLines(text) {
 }
 
 /**
+ * Fills in the missing fields of a parsed line. Throws if it has no type or node.
  * @param {any} value
  * @returns {ClusterEvent}
  */
@@ -95,7 +97,7 @@ function toEvent(value) {
 }
 
 /**
- * By hybrid clock, then node and number: no effect is before its cause.
+ * Orders events by hybrid logical clock, node and sequence number, so causes precede effects.
  * @param {any} a
  * @param {any} b
  */
@@ -110,8 +112,9 @@ export function toLines(events) {
 }
 
 /**
- * ShiViz: two lines an event, text and "host {clock}". Message ids give the order between hosts.
- * @param {ClusterEvent[]} events in order
+ * Formats events for ShiViz, two lines each: the text, and "host {vector clock}". The clocks are
+ * derived from the message IDs.
+ * @param {ClusterEvent[]} events In log order.
  */
 export function toShiviz(events) {
   /** @type {Map<string, Map<string, number>>} */
@@ -138,13 +141,13 @@ export function toShiviz(events) {
 }
 
 /**
- * One file that needs no server: the executable's page has one script, the record is text.
- * @param {string} index the page's document
+ * Returns one HTML document that contains the UI and the events, and works without a server.
+ * @param {string} index The text of index.html.
  * @param {string} style
  * @param {string} script
  * @param {ClusterEvent[]} events
- * @param {string} link to what is shown: a hash
- * @param {unknown} state what the checks, for one, found
+ * @param {string} link The URL fragment to show when the file is opened.
+ * @param {unknown} state The cluster state, including the results of the invariant checks.
  * @param {unknown} timeline
  */
 export function toStandaloneHtml(index, style, script, events, link, state, timeline) {
@@ -159,7 +162,7 @@ ${open}module>${script}${close}
   const data = toLines(events).replaceAll("<", "\\u003c");
   return index.replace(/<(link rel="?(?:stylesheet|modulepreload)|script)[^>]*>(<\/script>)?\n?/g,
     (_, tag) => (tag === "script" ? head : ""))
-    // At the end: the script that is in it by now has the same words.
+    // Anchored at the end, because the script inserted above contains the same closing tags.
     .replace(/<.body>\s*<.html>\s*$/, () => `${open}text id=record data-link="${link}" ` +
       `data-state="${encode(state)}" data-story="${encode(timeline)}">\n${data}${close}`);
 }

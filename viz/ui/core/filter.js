@@ -1,17 +1,23 @@
-// The filter language of the table, one box:
+// Parses and evaluates the filter language of the events table. Examples of terms:
+//
 //   node:n2,n3  type:vote,role  mod:raft  msg:AppendEntries  key:k1  term>=3  idx:15  lvl>=warn
-//   T3  word  "two words"  hb  late  gap  notable      a leading - turns a term round: -hb
-// Terms are joined by "and", values of one term by "or". Everything is decided on columns.
+//   T3  word  "two words"  hb  late  gap  notable
+//
+// An event must match all terms, and any one value of each term. A leading minus negates a term.
+// Filters read only the journal's columns, never the complete events.
 
 import {
   FAULT, FOLD, GAP, INFERRED, LATE, LEVELS, NOTABLE, REPEATED, ROUTINE,
 } from "./schema.js";
 import { CHUNK_ROWS, SEPARATOR } from "./journal.js";
 
-/** Hides what a cluster repeats all the time. */
+/** Hides routine and repeated events. */
 export const DEFAULT_FILTER = "-hb";
 
-/** @param {string} text a filter */
+/**
+ * Returns true if the filter `text` excludes routine events.
+ * @param {string} text
+ */
 export function hidesRoutine(text) {
   return text.split(/\s+/).includes("-hb");
 }
@@ -28,7 +34,7 @@ const NUMBER_FIELDS = ["term", "idx", "n"];
 const ORDERED_FIELDS = [...NUMBER_FIELDS, "lvl"];
 const FIELDS = [...NAME_FIELDS, ...ORDERED_FIELDS, "key"];
 /**
- * Where the journal has a field; an ordinal is nowhere.
+ * The journal column of each field. The ordinal `n` needs no column.
  * @type {Record<string, "node"|"type"|"module"|"message"|"term"|"index"|"level">}
  */
 const COLUMNS = { node: "node", type: "type", mod: "module", msg: "message", term: "term",
@@ -41,6 +47,7 @@ const TOKEN = /-?(?:[a-z]+(?:>=|<=|[:=<>])(?:"[^"]*"?|[^\s"])*|"[^"]*"?|\S+)/gi;
 const FIELD = /^([a-z]+)(>=|<=|[:=<>])(.*)$/is;
 
 /**
+ * Parses a filter. If it is invalid, the result has an error message and no terms.
  * @param {string} text
  * @returns {Parsed}
  */
@@ -59,11 +66,11 @@ export function parseFilter(text) {
 /**
  * @param {string} token
  * @param {boolean} negate
- * @returns {Term|string} the term, or what is wrong with it
+ * @returns {Term|string} The term, or an error message.
  */
 function parseTerm(token, negate) {
   if (Object.hasOwn(FLAGS, token)) return { field: "flag", op: ":", values: [token], negate };
-  // As the table writes a term.
+  // The table displays Raft term 3 as "T3".
   if (/^T\d+$/.test(token)) return { field: "term", op: ":", values: [token.slice(1)], negate };
   const match = token.startsWith('"') ? null : FIELD.exec(token);
   if (!match) {
@@ -81,7 +88,7 @@ function parseTerm(token, negate) {
 }
 
 /**
- * Splits at commas that are not inside quotes.
+ * Splits the text at commas outside quotes, and removes the quotes.
  * @param {string} text
  */
 function splitValues(text) {
@@ -91,7 +98,7 @@ function splitValues(text) {
 
 /**
  * @param {Term} term
- * @returns {string} empty when there is none
+ * @returns {string} An error message, or "" if the term is valid.
  */
 function validateTerm(term) {
   if (term.values.some((value) => value === "")) return `“${term.field}” needs a value.`;
@@ -110,6 +117,7 @@ function validateTerm(term) {
 }
 
 /**
+ * Returns a predicate on ordinals. Folds always match. Text searches run last, as they cost most.
  * @param {Parsed} parsed
  * @param {Journal} journal
  * @returns {Predicate}
@@ -156,7 +164,7 @@ function compare(op, left, right) {
 }
 
 /**
- * The number that an event has in a field: its own, or that of a name or level.
+ * Returns a function that reads a field of an event as a number. Names and levels yield their IDs.
  * @param {string} field
  * @param {Journal} journal
  * @returns {(n: number) => number}
@@ -180,7 +188,7 @@ function compileNumber(term, journal) {
 }
 
 /**
- * A name is compared once, its number ever after.
+ * Compiles a term that matches names. The result for each name is cached by its ID.
  * @param {Term} term
  * @param {Journal} journal
  * @returns {Predicate}
@@ -202,8 +210,8 @@ function compileNames(term, journal) {
 
 /**
  * @param {string} name
- * @param {string} pattern with one * at its end, perhaps; "msg" also means "msg.*"
- * @param {boolean} dotted
+ * @param {string} pattern A name, or a prefix followed by "*".
+ * @param {boolean} dotted Whether "msg" also matches "msg.*".
  */
 function nameMatches(name, pattern, dotted) {
   if (pattern.endsWith("*")) return name.startsWith(pattern.slice(0, -1));
@@ -211,7 +219,7 @@ function nameMatches(name, pattern, dotted) {
 }
 
 /**
- * Searches the bytes of a row's text; ASCII letters alike in both cases if `fold`.
+ * Returns a predicate that searches the UTF-8 text of a row. `ignoreCase` affects only ASCII.
  * @param {Journal} journal
  * @param {string} words
  * @param {boolean} ignoreCase
@@ -223,7 +231,7 @@ function contains(journal, words, ignoreCase) {
   return (n) => {
     const bytes = journal.chunkOf(n)?.textBytes(n % CHUNK_ROWS);
     if (!bytes) return false;
-    // Free words look at the sentence only, which ends at the first mark.
+    // A free-text search covers only the description, which ends at the first separator.
     const end = ignoreCase ? bytes.indexOf(mark) : bytes.length;
     for (let at = 0; at + needle.length <= end; at += 1) {
       if (matchesAt(bytes, at, needle, ignoreCase)) return true;
@@ -248,7 +256,7 @@ function matchesAt(bytes, at, needle, ignoreCase) {
 }
 
 /**
- * Adds a flag's term to a filter, or takes it away.
+ * Removes `word` from the filter `text` if it is present, and appends it otherwise.
  * @param {string} text
  * @param {string} word
  */

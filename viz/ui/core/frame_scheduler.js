@@ -1,17 +1,18 @@
-// When the page is drawn: once a frame at most, with a rest after each picture. A browser paints
-// before it hears its sockets: on a busy machine a page that draws whenever it can hears nothing.
+// Schedules drawing: at most once per frame, with a delay after expensive frames. Browsers give
+// painting priority over socket input, so on a busy machine a UI that draws as often as it can
+// stops receiving messages.
 
-/** After a picture that took so long comes a rest as long; after one of twice that, four times. */
+/** A frame of this duration is followed by an equal delay. The delay grows quadratically. */
 const CHEAP_FRAME_MS = 8;
 const DELAY_MAX_MS = 200;
 const ROUND_GAP_MS = 40;
 
 /**
- * @typedef {object} Dependencies
+ * @typedef {object} Dependencies The browser functions that tests replace.
  * @property {() => void} draw
- * @property {() => boolean} isUrgent the user waits for the picture: no rest
+ * @property {() => boolean} isUrgent Returns true to skip the delay, after user input.
  * @property {(callback: () => void) => void} requestFrame Calls back before the next paint.
- * @property {(callback: () => void) => void} afterPaint calls back after this frame is painted
+ * @property {(callback: () => void) => void} afterPaint Calls back after the current paint.
  * @property {(callback: () => void, ms: number) => void} setTimer
  * @property {() => number} now ms
  */
@@ -24,7 +25,7 @@ export class FrameScheduler {
     this.notBefore = 0;
   }
 
-  /** Something changed: draws soon, once for all that changes until then. */
+  /** Schedules a draw. All requests before that draw are coalesced. */
   request() {
     if (this.scheduled) return;
     this.scheduled = true;
@@ -48,7 +49,7 @@ export class FrameScheduler {
 }
 
 /**
- * The wiring of a browser.
+ * Returns a scheduler that uses the browser's frames and timers.
  * @param {() => void} draw
  * @param {() => boolean} isUrgent
  */
@@ -61,7 +62,7 @@ export function createScheduler(draw, isUrgent) {
     draw,
     isUrgent,
     requestFrame: (callback) => void requestAnimationFrame(callback),
-    // A message that is posted in a frame comes after the frame is painted.
+    // A message posted during a frame is delivered after that frame is painted.
     afterPaint: (callback) => {
       waiting.push(callback);
       port2.postMessage(0);
@@ -72,13 +73,13 @@ export function createScheduler(draw, isUrgent) {
 }
 
 /**
- * While events stream in, a frame has no time for the whole page: each call draws the next part of
- * it. Between two rounds a while belongs to the first part.
+ * Returns a function that draws one of `parts` per call, in turn, because drawing all views takes
+ * longer than a frame. For ROUND_GAP_MS between two rounds it draws only the first part.
  * @template T
  * @param {T[]} parts
  * @param {(part: T) => void} draw
- * @returns {(now: number, changes: number) => number} told how often something has changed, draws;
- *   in how many ms there is more to draw, -1: not before the next change
+ * @returns {(now: number, changes: number) => number} Takes the time in ms and a change counter.
+ *   Returns the ms until the next call is due, or -1 if everything is up to date.
  */
 export function createRoundRobin(parts, draw) {
   let next = 0;
@@ -91,12 +92,12 @@ export function createRoundRobin(parts, draw) {
     if (!next) changesAtStart = changes;
     lastDrawAt = now;
     next = (next + 1) % parts.length;
-    // What changed meanwhile is not on the parts that were drawn before.
+    // A change during this round is missing from the parts drawn earlier, so another round follows.
     return next ? 0 : changes > changesAtStart ? ROUND_GAP_MS : -1;
   };
 }
 
-/** Until something was painted; not for long, since a hidden page paints nothing. */
+/** Resolves after the next paint, or after 100 ms because a hidden tab does not paint. */
 export function painted() {
   return new Promise((resolve) => {
     requestAnimationFrame(() => setTimeout(resolve));

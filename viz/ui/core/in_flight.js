@@ -1,10 +1,10 @@
-// Messages under way at the cursor, and how far each is: between its sending and its receipt.
+// Finds the messages that are in flight at the cursor, for the ring diagram.
 
 import { clamp } from "./time.js";
 
-/** A receipt is looked for among this many later events. */
+/** The number of events after the cursor to scan for the arrival of a message. */
 const LOOKAHEAD_EVENTS = 400;
-/** What was sent longer ago and not received is no longer shown as under way. */
+/** An undelivered message older than this is no longer shown. */
 const AGE_MAX_US = 1_000_000;
 
 /**
@@ -14,11 +14,12 @@ const AGE_MAX_US = 1_000_000;
  * @property {string} kind
  * @property {boolean} hb
  * @property {boolean} lost
- * @property {number} progress of the way
- * @property {number} n the event to go to
+ * @property {number} progress The fraction of the distance traveled, from 0 to 1.
+ * @property {number} n The event that a click on the message selects.
  */
 
 /**
+ * Returns the messages in flight, and the message that the selected event received or dropped.
  * @param {import("./store.js").Store} store
  * @returns {InFlightMessage[]}
  */
@@ -50,9 +51,8 @@ export function messagesInFlight(store) {
     const duration = end ? Math.max(end.at - sent.at, 1) : 2 * Math.max(cursorAt - sent.at, 1);
     const progress = clamp((cursorAt - sent.at) / duration, 0.04, 0.96);
     const lost = end?.type === "msg.drop";
-    messages.push({ from: sent.from, to: sent.to, kind: sent.kind, hb: sent.hb, lost: lost &&
-      progress > 0.5,
-      progress: progress, n: sent.n });
+    messages.push({ from: sent.from, to: sent.to, kind: sent.kind, hb: sent.hb,
+      lost: lost && progress > 0.5, progress, n: sent.n });
   }
   return messages;
 }

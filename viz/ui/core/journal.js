@@ -1,5 +1,5 @@
-// A million events in little memory: about 45 bytes of columns each and the searchable text, in
-// chunks by ordinal. Whole events are kept only for what was seen last (payloads.js).
+// A compact, column-oriented index of up to a million events. Each event takes about 45 bytes plus
+// its searchable text, in chunks addressed by ordinal. Complete events are in payloads.js.
 
 import {
   FOLD, GAP, indexOf, INFERRED, keysOf, kindOf, LATE, LEVELS, notableFlags, PRESENT, REPEATED,
@@ -8,15 +8,15 @@ import {
 import { clamp } from "./time.js";
 
 export const CHUNK_ROWS = 8192;
-/** At this many chunks (a million events) the oldest chunk is dropped for a new one. */
+/** Beyond this many chunks (a million events), trim() drops the oldest. */
 export const CHUNKS_MAX = 123;
 const NAMES_MAX = 4096;
 const TEXT_MAX = 400;
 const KEYS_BYTES_MAX = 2048;
-/** Ends the sentence and each key in the text of a row. */
+/** Terminates the description and each key in the searchable text of a row. */
 export const SEPARATOR = "\u001f";
 
-/** Small numbers for repeated strings. When it is full, new names share the last number. */
+/** Maps repeated strings to small integer IDs. Once it is full, new strings share the last ID. */
 export class StringTable {
   constructor() {
     /** @type {Map<string, number>} */
@@ -44,6 +44,7 @@ export class StringTable {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
+/** The columns of CHUNK_ROWS consecutive ordinals. Strings are stored as StringTable IDs. */
 class Chunk {
   constructor() {
     this.flags = new Uint16Array(CHUNK_ROWS);
@@ -56,7 +57,8 @@ class Chunk {
     this.term = new Uint32Array(CHUNK_ROWS);
     this.index = new Uint32Array(CHUNK_ROWS);
     this.time = new Float64Array(CHUNK_ROWS);
-    // The parts of an event's id, how far before its cause is, and a digest of its message's id.
+    // The parts of the event's ID, the distance to its cause, and a hash of its message or fault
+    // ID.
     this.inc = new Uint16Array(CHUNK_ROWS);
     this.seq = new Uint32Array(CHUNK_ROWS);
     this.cause = new Uint16Array(CHUNK_ROWS);
@@ -74,7 +76,7 @@ class Chunk {
   setText(slot, text) {
     const needed = this.textUsed + text.length * 3;
     if (needed > this.text.length) {
-      // Little is left over: a page has a hundred chunks, of which one still grows.
+      // Grow by only 20%, because each of over a hundred chunks keeps its unused capacity.
       const larger = new Uint8Array(needed * 1.2);
       larger.set(this.text.subarray(0, this.textUsed));
       this.text = larger;
@@ -86,9 +88,10 @@ class Chunk {
   }
 
   /**
-   * The encoder takes longer to begin than most sentences are long; nearly all of them are ASCII.
+   * Appends the text as UTF-8. ASCII is copied directly, because the overhead of calling
+   * TextEncoder exceeds the cost of copying a typical description.
    * @param {string} text
-   * @returns {number} bytes
+   * @returns {number} The number of bytes written.
    */
   #write(text) {
     const { length } = text;
@@ -113,8 +116,8 @@ function unsigned32(value) {
 }
 
 /**
- * The cause is an event of the same node and life: how many numbers before. 0 for none, and for one
- * that is too far to be kept.
+ * Returns the difference between the sequence numbers of the event and its cause, which is on the
+ * same node and incarnation. Returns 0 if there is no cause or the distance exceeds 16 bits.
  * @param {import("./types.js").ClusterEvent} event
  */
 function causeDistance({ cause, seq }) {
@@ -125,7 +128,7 @@ function causeDistance({ cause, seq }) {
 }
 
 /**
- * FNV-1a; 0 for no text. Two texts may share a digest: whoever looks compares the texts.
+ * Returns the 32-bit FNV-1a hash, or 0 for an empty string or a non-string. Hashes can collide.
  * @param {unknown} text
  */
 function digestOf(text) {
@@ -137,21 +140,22 @@ function digestOf(text) {
   return digest >>> 0;
 }
 
+/** The loaded events by ordinal. There may be gaps, which are marked by folds. */
 export class Journal {
   constructor() {
     this.nodes = new StringTable();
     this.types = new StringTable();
     this.modules = new StringTable();
-    this.incarnations = new StringTable();  // incarnations: some are seconds since 1970
+    this.incarnations = new StringTable();  // Interned because some are Unix timestamps.
     this.locations = new StringTable();
     this.messages = new StringTable();
     /** @type {Map<number, Chunk>} */
     this.chunks = new Map();
     /** @type {Map<number, import("./types.js").Fold>} */
     this.folds = new Map();
-    /** Rows that stand for several events, by the first. */
+    /** The groups of repeated events, by the ordinal of their first event. */
     this.repeated = /** @type {Map<number, import("./repeats.js").RepeatGroup>} */ (new Map());
-    /** The lowest ordinal that is held, and one more than the highest. */
+    /** The lowest loaded ordinal. `end` is one past the highest. */
     this.first = 0;
     this.end = 0;
     this.count = 0;
@@ -189,13 +193,16 @@ export class Journal {
     return chunk;
   }
 
-  /** @param {number} n */
+  /**
+   * Returns the row flags (schema.js) of ordinal `n`, or 0 if it is not loaded.
+   * @param {number} n
+   */
   flags(n) {
     return this.chunkOf(n)?.flags[this.#slot(n)] ?? 0;
   }
 
   /**
-   * The time of the event, or of the next one before it that is held.
+   * Returns the time in µs of the last loaded event at or before `n`, or NaN if there is none.
    * @param {number} n
    */
   timeAt(n) {
@@ -204,7 +211,8 @@ export class Journal {
   }
 
   /**
-   * The first ordinal whose time is not below `us`. Settled events are nearly in order of time.
+   * Returns the first ordinal whose time is at least `us`. Uses binary search, which is adequate
+   * because vizor orders events almost exactly by time.
    * @param {number} us
    */
   atTime(us) {
@@ -219,7 +227,8 @@ export class Journal {
   }
 
   /**
-   * The nearest event with one of the flags, from `n` (not included) in a direction; -1: none.
+   * Returns the nearest event after (step 1) or before (step -1) `n` that has any of `flags`, or
+   * -1.
    * @param {number} n
    * @param {1|-1} step
    * @param {number} flags
@@ -227,7 +236,7 @@ export class Journal {
   nearest(n, step, flags) {
     let at = n + step;
     while (at >= this.first && at < this.end) {
-      // Within a chunk only its flags are looked at; where nothing is held, all of it is passed.
+      // Scan only the flags column, and skip chunks that are not loaded.
       const chunkFlags = this.chunkOf(at)?.flags;
       const start = at - this.#slot(at);
       const stop = step > 0 ? start + CHUNK_ROWS : start - 1;
@@ -240,17 +249,20 @@ export class Journal {
     return -1;
   }
 
-  /** @param {number} n */
+  /**
+   * Returns true if event `n` is loaded. A fold does not count as an event.
+   * @param {number} n
+   */
   has(n) {
     return (this.flags(n) & (PRESENT | FOLD)) === PRESENT;
   }
 
   /**
-   * Keeps an event's columns. An ordinal that is already held is left as it is.
+   * Stores the columns of an event.
    * @param {import("./types.js").ClusterEvent} event
    * @param {boolean} routine
-   * @param {number} [row] the event in whose row it is shown
-   * @returns {boolean} whether it was new
+   * @param {number} [row] The ordinal of the row that represents the event, if it is a repetition.
+   * @returns {boolean} False, without any change, if the event is already loaded.
    */
   put(event, routine, row = event.n) {
     if (this.has(event.n)) return false;
@@ -289,7 +301,7 @@ export class Journal {
   }
 
   /**
-   * Marks a stretch whose events were not sent. It takes one row, at its first ordinal.
+   * Marks a range of events as not loaded. The fold occupies one row, at its first ordinal.
    * @param {import("./types.js").Fold} fold
    */
   putFold(fold) {
@@ -306,7 +318,7 @@ export class Journal {
   }
 
   /**
-   * Takes the mark away again, because events for its place have come.
+   * Removes the fold that starts at `from`, before its events are added.
    * @param {number} from
    */
   removeFold(from) {
@@ -316,8 +328,8 @@ export class Journal {
   }
 
   /**
-   * Drops the oldest chunks beyond the limit.
-   * @returns {boolean} whether any was dropped
+   * Drops the oldest chunks in excess of CHUNKS_MAX.
+   * @returns {boolean} True if a chunk was dropped.
    */
   trim() {
     if (this.chunks.size <= CHUNKS_MAX) return false;
@@ -341,7 +353,7 @@ export class Journal {
   }
 
   /**
-   * What a row shows without its whole event.
+   * Returns the fields of a table row, or null if ordinal `n` is neither an event nor a fold.
    * @param {number} n
    */
   row(n) {
@@ -369,7 +381,10 @@ export class Journal {
 
 /** @typedef {NonNullable<ReturnType<Journal["row"]>>} Row */
 
-/** @param {import("./types.js").ClusterEvent} event */
+/**
+ * Returns the event's description and keys, each terminated by SEPARATOR.
+ * @param {import("./types.js").ClusterEvent} event
+ */
 function searchableText(event) {
   const text = String(event.text ?? event.type ?? "").slice(0, TEXT_MAX);
   let keys = "";

@@ -1,16 +1,20 @@
-// What the space–time diagram shows of a stretch of time: bars, arrows, dots and faults. Pure: from
-// the events and the model at the stretch's beginning.
+// Computes the contents of the space–time diagram for a time interval: role bars, message arrows,
+// event dots and fault bands. Uses no DOM; views/spacetime.js paints the result.
 
 import { describeFault, isReply, ROUTINE } from "./schema.js";
 
-/** Arrows of one picture; beyond it heartbeats are folded. */
+/**
+ * The maximum number of arrows. Routine events are omitted from intervals with twice as many
+ * events.
+ */
 const ARROWS_MAX = 3000;
 const EVENTS_MAX = 12_000;
-/** A message may have been sent this many events before the stretch begins. */
+/** The number of events scanned on each side of the interval, for messages that cross its edges. */
 const MARGIN_EVENTS = 300;
 
 /**
- * @typedef {object} Arrow a message; ordinals, µs and lanes of both ends
+ * A message. `sent` and `end` are ordinals, `sentAt` and `endAt` are µs, `from` and `to` are lanes.
+ * @typedef {object} Arrow
  * @property {number} sent
  * @property {number} end
  * @property {number} sentAt
@@ -22,10 +26,13 @@ const MARGIN_EVENTS = 300;
  * @property {boolean} reply
  * @property {boolean} routine
  */
-/** Where something ends or goes wrong. */
+/** The event types whose dots are red. */
 const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
 
-/** @typedef {{from: number, to: number, fromN: number, toN: number}} Interval µs and ordinals */
+/**
+ * `from` and `to` are µs; `fromN` and `toN` are the corresponding ordinals.
+ * @typedef {{from: number, to: number, fromN: number, toN: number}} Interval
+ */
 /** @typedef {Interval & {lane: number, term: number, role: string, alive: boolean}} Bar */
 /** @typedef {{lane: number, at: number, n: number, label: string, bad: boolean}} Dot */
 /** @typedef {Interval & {id: string, text: string}} Band */
@@ -36,16 +43,17 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  * @property {Dot[]} dots
  * @property {Band[]} faults
  * @property {number} first
- * @property {number} last one more than the last ordinal
- * @property {number} hiddenHeartbeats heartbeats that are left out
- * @property {number} missing an ordinal whose event is to be fetched; -1: none
+ * @property {number} last One past the last ordinal.
+ * @property {number} hiddenHeartbeats The number of routine events that were omitted.
+ * @property {number} missing The ordinal of an event that the caller should fetch, or -1.
  */
 
 /**
+ * Returns the scene for the interval from `from` to `to`.
  * @param {import("./store.js").Store} store
  * @param {number} from µs
  * @param {number} to µs
- * @param {string[]} names
+ * @param {string[]} names The node of each lane.
  * @returns {Scene}
  */
 export function buildScene(store, from, to, names) {
@@ -85,6 +93,7 @@ function canFetch({ journal, payloads }, n) {
   return journal.has(n) && !payloads.isUnavailable(n);
 }
 
+/** Fills a Scene from the model at the start of the interval and the events that follow. */
 class SceneBuilder {
   /**
    * @param {Scene} scene
@@ -142,7 +151,7 @@ class SceneBuilder {
   /**
    * @param {import("./types.js").ClusterEvent} event
    * @param {boolean} routine
-   * @param {boolean} inside
+   * @param {boolean} inside False for events in the margins, which contribute only arrows.
    */
   addEvent(event, routine, inside) {
     const type = String(event.type);
@@ -195,7 +204,7 @@ class SceneBuilder {
   #addFault(event, type, d) {
     const id = String(d["id"] ?? "");
     const open = this.bands.get(id);
-    // The node tells of it, and who made it, too.
+    // Both the node and the fault injector report the same fault.
     if (open && type === "fault.begin") return;
     if (open) Object.assign(open, { to: event.at, toN: event.n });
     if (open) this.scene.faults.push(open);
@@ -206,6 +215,7 @@ class SceneBuilder {
   }
 
   /**
+   * Ends the bars and bands that are still open.
    * @param {number} to
    * @param {number} last
    */
@@ -216,7 +226,7 @@ class SceneBuilder {
 }
 
 /**
- * What is written at an event, if it has a dot at all.
+ * Returns the label of the event's dot: "" for a dot without a label, null for no dot.
  * @param {import("./types.js").ClusterEvent} event
  * @param {string} type
  * @param {Record<string, any>} d
@@ -237,7 +247,8 @@ function labelOf(event, type, d) {
 }
 
 /**
- * From time and ordinal to x. In equal steps every event takes the same room.
+ * Returns a function that maps an event's time and ordinal to an x coordinate. If `steps` is true,
+ * events are spaced evenly instead of by time.
  * @param {Scene} scene
  * @param {number} from
  * @param {number} to

@@ -1,9 +1,9 @@
-// What is told of keys besides the log: signs of life of those who hold leases, and what those who
-// watch were told. By the event that tells it, as one event is taken many times.
+// Tracks lease keep-alives and watch notifications, which do not appear in the Raft log. Records
+// are keyed by ordinal, because a replay can apply the same event many times.
 
 import { asNumber, asString } from "./schema.js";
 
-/** Of more, those that came first are forgotten. */
+/** The limit per map. Beyond it, the record that was added first is evicted. */
 const RECORDS_MAX = 5000;
 
 /** @typedef {{key: string, rev: number}} WatchEvent */
@@ -28,10 +28,10 @@ export class LeaseWatchState {
   }
 
   /**
-   * The last sign of life of a lease's holder before the event `end`.
+   * Returns the time of the lease's last keep-alive before ordinal `end`.
    * @param {number} lease
    * @param {number} end
-   * @returns µs; 0 when none was told of
+   * @returns µs, or 0 if none is known.
    */
   lastKeepAlive(lease, end) {
     let last = 0;
@@ -42,7 +42,7 @@ export class LeaseWatchState {
   }
 
   /**
-   * Who was told of a revision of a key: the nodes that somebody watched it at.
+   * Returns the node of each watch notification about revision `rev` of `key` before ordinal `end`.
    * @param {string} key
    * @param {number} rev
    * @param {number} end

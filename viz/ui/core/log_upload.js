@@ -1,5 +1,5 @@
-// Files that people drop or choose. vizor reads them, whatever program wrote them, and answers with
-// their story and their events. Without a vizor the page still opens events as graftd writes them.
+// Opens log files that the user drops or selects. vizor parses them and returns their timeline and
+// events. A single file of graftd events can also be opened when vizor is unavailable.
 
 import { sanitize } from "./sanitize.js";
 
@@ -9,17 +9,17 @@ const FILES_MAX = 64;
 /** @typedef {import("./timeline.js").Timeline} Timeline */
 /**
  * @typedef {object} OpenedLogs
- * @property {string} name what it is called in the top line
- * @property {string} text events, one a line
- * @property {Partial<Timeline>|null} timeline null: nobody could tell it
+ * @property {string} name The name for the status bar.
+ * @property {string} text The events as NDJSON.
+ * @property {Partial<Timeline>|null} timeline Null if vizor could not analyze the file.
  * @property {number} lines
- * @property {boolean} inferred read out of text for people
- * @property {string[]} summary what vizor says of the files: what it read, and what it could not
+ * @property {boolean} inferred True if the events were parsed from plain-text logs.
+ * @property {string[]} summary vizor's report on what it could and could not parse.
  * @property {import("./types.js").Check[]} checks
  */
 
 /**
- * Whether it is a line as graftd's nodes write them.
+ * Returns true if the line is an event in graftd's JSON format.
  * @param {string} line
  */
 function isEvent(line) {
@@ -34,13 +34,13 @@ function isEvent(line) {
 /** @param {File} file */
 async function containsEvents(file) {
   const [line = ""] = (await file.slice(0, HEAD_BYTES).text()).trimStart().split("\n");
-  // A longer line than what was looked at is cut: it has its kind at the beginning.
+  // A line longer than HEAD_BYTES is truncated and does not parse, so check its prefix instead.
   return isEvent(line) || (line.length >= HEAD_BYTES - 4 && /^\{"v":\d+,"run":/.test(line));
 }
 
 /**
  * @param {File[]} files
- * @returns {Promise<OpenedLogs>} rejects with a sentence
+ * @returns {Promise<OpenedLogs>} Rejects with a message for the user.
  */
 export async function openLogs(files) {
   if (files.length > FILES_MAX) throw new Error(`too many files (${files.length}): ` +
@@ -61,6 +61,7 @@ export async function openLogs(files) {
 }
 
 /**
+ * Uploads the files. The response is one line of JSON with the analysis, followed by the events.
  * @param {File[]} files
  * @returns {Promise<OpenedLogs>}
  */

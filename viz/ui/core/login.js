@@ -1,4 +1,5 @@
-// Where vizor is closed: a way out, and back to the form when the login has ended.
+// Adds a logout button if vizor requires authentication, and reloads the page to show the login
+// form when the session has ended.
 
 import { byId, el } from "./dom.js";
 
@@ -16,7 +17,7 @@ async function logOut() {
   if (response?.ok) reloadOnce();
 }
 
-/** A WebSocket does not tell why it was refused. */
+/** Checks the session over HTTP, because a WebSocket does not expose why it was rejected. */
 async function reloadIfUnauthorized() {
   const response = await fetch("./", { method: "HEAD", cache: "no-store" }).catch(() => null);
   if (response?.status === 401) reloadOnce();

@@ -1,19 +1,19 @@
-// Figures over time: rates and durations from the whole events that are at hand; and how dense
-// events are in the whole record, of which the page may hold a small part: vizor counts them.
+// Computes rates and latencies from the cached events, and interprets vizor's histogram of the
+// entire event log.
 
 import { clamp } from "./time.js";
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /** @typedef {{from: number, to: number, bins: Bin[], total: Totals}} Metrics */
 /**
- * @typedef {object} Bin one of the stretches that the time is cut into
+ * @typedef {object} Bin The measurements in one of BINS equal time intervals.
  * @property {number} events
- * @property {number} ok answers to clients
+ * @property {number} ok The number of successful client responses.
  * @property {number} other
- * @property {number[]} requestUs µs each
+ * @property {number[]} requestUs One latency per request.
  * @property {number[]} diskUs
  * @property {number[]} networkUs
- * @property {Map<string, number>} commits of each node, at its end
+ * @property {Map<string, number>} commits The last commit index that each node reported.
  */
 /**
  * @typedef {object} Totals
@@ -30,7 +30,8 @@ export const BINS = 80;
 const SAMPLES_MAX = 200_000;
 
 /**
- * @param {Iterable<ClusterEvent>} events in order
+ * Aggregates at most SAMPLES_MAX events into bins and totals.
+ * @param {Iterable<ClusterEvent>} events In log order.
  * @param {number} from µs
  * @param {number} to µs
  * @returns {Metrics}
@@ -64,7 +65,7 @@ function emptyBin() {
  * @param {ClusterEvent} event
  * @param {Bin} bin
  * @param {Totals} total
- * @param {Map<string, number>} sent
+ * @param {Map<string, number>} sent The send time of each undelivered message, by ID.
  */
 function addEvent(event, bin, total, sent) {
   const d = event.d ?? {};
@@ -113,7 +114,7 @@ function pushBoth(a, b, value) {
 /**
  * @param {number[]} values
  * @param {number} fraction
- * @returns {number} NaN without values
+ * @returns {number} NaN if there are no values.
  */
 export function quantile(values, fraction) {
   if (values.length === 0) return NaN;
@@ -122,7 +123,7 @@ export function quantile(values, fraction) {
 }
 
 /**
- * How far the slowest node's commit is behind the fastest's, at the end of each bin.
+ * Returns the difference between the highest and lowest commit index at the end of each bin.
  * @param {Bin[]} bins
  */
 export function commitLags(bins) {
@@ -134,19 +135,19 @@ export function commitLags(bins) {
   });
 }
 
-// ---- the whole record ----
+// ---- histogram of the entire event log ----
 
 /**
- * @typedef {object} Histogram as /api/histogram?all tells it
+ * @typedef {object} Histogram The response of api/histogram?all.
  * @property {number} begin_us
  * @property {number} width_us
- * @property {Record<string, number>[]} bins how many events of each type
- * @property {number[]} starts the ordinal of each bin's first event
+ * @property {Record<string, number>[]} bins The number of events of each type, per bin.
+ * @property {number[]} starts The ordinal of each bin's first event.
  */
 
 /**
  * @param {Histogram} density
- * @returns {[number, number][]} the middle of each bin, µs, and how many events it has
+ * @returns {[number, number][]} The midpoint in µs and the event count of each bin.
  */
 export function histogramBars({ begin_us, width_us, bins }) {
   return bins.map((types, i) => [begin_us + (i + 0.5) * width_us,
@@ -154,10 +155,10 @@ export function histogramBars({ begin_us, width_us, bins }) {
 }
 
 /**
- * The ordinal at a time: within a bin, events are taken as evenly spread.
+ * Estimates the ordinal at time `us`, assuming that events are spread evenly within a bin.
  * @param {Histogram} density
  * @param {number} us
- * @param {number} end one more than the newest ordinal
+ * @param {number} end One past the latest ordinal.
  */
 export function ordinalAt({ begin_us, width_us, starts }, us, end) {
   const position = clamp((us - begin_us) / width_us, 0, starts.length - 0.001);

@@ -1,13 +1,13 @@
-// The cluster after a prefix of the stream, as far as its events tell: what every view draws. The
-// same events always give the same model. What no event told yet is unknown, not guessed.
+// The state of the cluster after a sequence of events, which the advanced views draw. The model is
+// deterministic, and anything that no event has reported remains unknown.
 
-import { describeFault, faultTarget, asNumber, asString } from "./schema.js";
+import { asNumber, asString, describeFault, faultTarget } from "./schema.js";
 import { runOf } from "./terms.js";
 
 const IN_FLIGHT_MAX = 256;
 const FAULTS_MAX = 64;
 const NODES_MAX = 64;
-/** Without an event for this long a node counts as silent: a healthy one reports each second. */
+/** A node without events for this long is silent. A healthy node reports every second. */
 const SILENT_US = 1_500_000;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -17,9 +17,9 @@ const SILENT_US = 1_500_000;
  * @typedef {object} ActiveFault
  * @property {string} id
  * @property {string} kind
- * @property {string} node where it is in force
- * @property {string} peer towards whom: a name, an address or *
- * @property {string} text what it does
+ * @property {string} node The node that the fault affects.
+ * @property {string} peer The affected peer: a name, an address, or "*" for all.
+ * @property {string} text A description of the fault.
  */
 /**
  * @typedef {object} SentMessage
@@ -41,26 +41,32 @@ export class NodeModel {
     this.commit = 0;
     this.applied = 0;
     this.last = 0;
-    /** The hash of its log; empty when it is not known. */
+    /** The log hash at the last entry; empty if unknown. */
     this.tip = "";
     this.inc = 0;
     this.stopped = false;
-    /** Others found that nobody listens there any more: it need not be silent for long. */
+    /** True if a peer's connection to this node was refused, which makes it silent at once. */
     this.gone = false;
     this.inferred = false;
     this.seenAt = 0;
     this.timerAt = 0;
     this.timerUs = 0;
-    /** Where it hears the other nodes, and where clients. @type {string[]} */
+    /** The node's peer and client addresses. @type {string[]} */
     this.addresses = [];
     this.run = "";
-    /** Who voted for it, while it is a candidate. @type {string[]} */
+    /** The nodes that voted for this node while it is a candidate. @type {string[]} */
     this.votes = [];
-    /** What it knows of its followers, while it leads. @type {Map<string, Peer>} */
+    /**
+     * The replication progress of each follower while this node is the leader.
+     * @type {Map<string, Peer>}
+     */
     this.peers = new Map();
   }
 
-  /** @param {number} at µs */
+  /**
+   * Returns "up", "silent" or "stopped" for the given time.
+   * @param {number} at µs
+   */
   aliveAt(at) {
     if (this.stopped) return "stopped";
     return this.gone || (!this.inferred && at - this.seenAt > SILENT_US) ? "silent" : "up";
@@ -81,11 +87,14 @@ export class ClusterModel {
     this.nodes = new Map();
     /** @type {Map<string, ActiveFault>} */
     this.faults = new Map();
-    /** Sent and neither received nor lost. @type {Map<string, SentMessage>} */
+    /**
+     * Messages that were sent and neither received nor dropped, by ID.
+     * @type {Map<string, SentMessage>}
+     */
     this.inFlight = new Map();
     /** @type {string[]} */
     this.voters = [];
-    /** By the latest entry that was told of. */
+    /** The voters and learners of the latest known configuration entry, and its index. */
     this.members = { index: 0, names: /** @type {string[]} */ ([]) };
     this.at = 0;
   }
@@ -102,7 +111,7 @@ export class ClusterModel {
   }
 
   /**
-   * Takes over what vizor says of the cluster at a place where the page has no earlier events.
+   * Overwrites the model with a keyframe from vizor, where the preceding events are not loaded.
    * @param {import("./types.js").ClusterState} state
    */
   loadState(state) {
@@ -143,7 +152,7 @@ export class ClusterModel {
     this.at = Math.max(this.at, event.at);
     this.tree.apply(event);
     if (type.startsWith("fault.")) return this.#applyFault(event, details);
-    // Vizor tells what it found, too, and clients what they heard: they are no nodes.
+    // vizor's checker and client workloads also emit events, but they are not nodes.
     const fromNode = (event.seq !== undefined || event.inferred) && !/^(check|op)\./.test(type);
     const node = fromNode ? this.#getOrAddNode(String(event.node)) : undefined;
     if (!node) return;
@@ -162,7 +171,8 @@ export class ClusterModel {
   }
 
   /**
-   * Who joins reads old entries: they change nothing.
+   * Applies a configuration change. Older entries, as replayed by a joining node, do not change
+   * `members`.
    * @param {Record<string, any>} d
    */
   #applyConfig(d) {
@@ -174,7 +184,7 @@ export class ClusterModel {
     this.members = { index, names: this.voters.concat(names("learners")) };
   }
 
-  /** A server that is no member belongs to the past as soon as it tells no more. */
+  /** Removes the nodes that are neither members nor up. */
   #dropRemovedNodes() {
     const { names } = this.members;
     for (const [name, node] of this.nodes) {
@@ -206,7 +216,7 @@ export class ClusterModel {
         if (node.role === "unknown" && d["kind"] === "AppendEntries") node.role = "leader";
         return this.#applySend(name, event, d);
       case "msg.recv":
-        // Whoever takes entries follows: told by the deed, where no earlier event told it.
+        // If no event has reported the role, accepting AppendEntries implies a follower.
         if (d["kind"] === "AppendEntries" && d["verdict"] !== "stale-term") {
           if (node.role === "unknown") node.role = "follower";
           node.leader ||= asString(d["from"]);
@@ -253,7 +263,7 @@ export class ClusterModel {
         return;
       case "commit":
         node.commit = Math.max(node.commit, asNumber(d["to"]));
-        // With trace core no event told that it has the entries.
+        // With -trace core there are no log.append events, so infer the last index from the commit.
         if (node.commit > node.last) {
           Object.assign(node, { last: node.commit, tip: asString(d["h"]) });
         }
@@ -337,7 +347,7 @@ export class ClusterModel {
   #applyFault(event, d) {
     const id = asString(d["id"]);
     const node = this.#nameOf(faultTarget(event));
-    // The node tells of it, and who made it, who may know an address only: it is one fault.
+    // The node and the fault injector report the same fault. The injector may know only an address.
     const [key, existing] = [...this.faults].find(([, other]) => other.id === id &&
       (other.node === node || !this.nodes.has(other.node) || !this.nodes.has(node))) ?? [];
     if (event.type === "fault.begin" && existing && !this.nodes.has(String(event.node))) return;
@@ -348,18 +358,24 @@ export class ClusterModel {
       text: this.#withNames(describeFault(event)) });
   }
 
-  /** @param {string} address a name or an address */
+  /**
+   * Returns the name of the node with this address, or the argument if there is none.
+   * @param {string} address
+   */
   #nameOf(address) {
     return [...this.nodes].find(([, other]) => other.addresses.includes(address))?.[0] ?? address;
   }
 
-  /** @param {string} text */
+  /**
+   * Replaces node addresses in the text with node names.
+   * @param {string} text
+   */
   #withNames(text) {
     return text.split(" ").map((word) => this.#nameOf(word)).join(" ");
   }
 
   /**
-   * Pairs of nodes between which a fault is in force.
+   * Returns the node, the peer and the fault for each link that an active fault affects.
    * @returns {[string, string, ActiveFault][]}
    */
   faultyLinks() {
@@ -377,7 +393,8 @@ export class ClusterModel {
 }
 
 /**
- * Takes over what vizor read out of a log line: numbers, words and flags that a node has, too.
+ * Copies the fields that vizor inferred from a log line. Accepts only primitive values for fields
+ * that the node already has with the same type.
  * @param {any} node
  * @param {Record<string, unknown>} [inferred]
  */

@@ -1,10 +1,10 @@
-// The WebSocket to vizor: greets with the record and the last ordinal the page has of it, reads
-// messages, and after a break tries again, with growing pauses, from where it stood.
+// The WebSocket connection to vizor. The handshake names the event log and the last ordinal that
+// the UI has, so that the stream resumes there. Reconnects with exponential backoff.
 
 export const PROTOCOL_VERSION = 1;
 const BACKOFF_MIN_MS = 250;
 const BACKOFF_MAX_MS = 5000;
-/** A server that does not greet within this time is given up and tried again. */
+/** A connection without a welcome message after this time is closed and retried. */
 const HANDSHAKE_TIMEOUT_MS = 5000;
 
 /** @typedef {import("./types.js").Phase} Phase */
@@ -13,10 +13,10 @@ const HANDSHAKE_TIMEOUT_MS = 5000;
 /**
  * @typedef {object} Dependencies
  * @property {() => WebSocket} open
- * @property {() => string} run the record that the page has events of; empty for none
- * @property {() => number} after the last ordinal the page has, -1 for none
+ * @property {() => string} run Returns the ID of the event log that the UI has events of, or "".
+ * @property {() => number} after Returns the last ordinal that the UI has, or -1.
  * @property {(message: any) => void} onMessage
- * @property {() => void} onUnreadable a message that is not JSON
+ * @property {() => void} onUnreadable Called for a message that is not a JSON object.
  * @property {(phase: Phase) => void} onPhase
  * @property {() => number} now ms
  * @property {Timer} setTimer
@@ -62,12 +62,12 @@ export class Connection {
     }, HANDSHAKE_TIMEOUT_MS);
   }
 
-  /** Does not wait for the pause to end: the network is back, or the user asks. */
+  /** Skips the remaining backoff delay, if any. */
   retryNow() {
     if (this.waiting) this.connect();
   }
 
-  /** Greets anew, because who hears has changed. */
+  /** Replaces an open connection to repeat the handshake, for example after adding a listener. */
   reconnect() {
     const { socket } = this;
     if (!socket) return;
@@ -75,7 +75,7 @@ export class Connection {
     socket.close();
   }
 
-  /** Listens no more: the page shows a file. */
+  /** Closes the connection and does not reconnect. */
   stop() {
     this.attempt += 1;
     this.waiting = false;
@@ -89,13 +89,16 @@ export class Connection {
       const message = JSON.parse(String(data));
       if (message && typeof message === "object") return message;
     } catch {
-      // Counted below: a message that cannot be read is shown as a figure, not an end.
+      // Reported below. An unreadable message is counted but does not close the connection.
     }
     this.deps.onUnreadable();
     return null;
   }
 
-  /** @param {any} welcome */
+  /**
+   * Returns true if the protocol versions match. Otherwise closes the connection permanently.
+   * @param {any} welcome
+   */
   #checkVersion(welcome) {
     if (welcome.version === PROTOCOL_VERSION) return true;
     this.attempt += 1;
@@ -140,9 +143,10 @@ export class Connection {
  */
 
 /**
- * The connection of this page, to the vizor it came from.
+ * Returns a connection, not yet opened, to the vizor that served the UI.
  * @param {Listener[]} listeners
- * @param {Pick<Dependencies, "run"|"after">} resumePoint
+ * @param {Pick<Dependencies, "run"|"after">} resumePoint Provides the stream position for each
+ *   handshake.
  */
 export function createConnection(listeners, resumePoint) {
   return new Connection({

@@ -1,5 +1,5 @@
-// What the drawn views share: the theme's colours, how much room an element has, and a canvas as
-// sharp as the screen.
+// Helpers for views that paint on a canvas: theme colors, cached element sizes, and a canvas that
+// matches the display's pixel ratio.
 
 import { el, setAttribute } from "./dom.js";
 
@@ -7,7 +7,7 @@ export const FONT = "11px system-ui, sans-serif";
 const STEPS = [1, 2, 5];
 const root = document.documentElement;
 
-// ---- colours ----
+// ---- colors ----
 
 /** @type {Record<string, string>} */
 let colors = {};
@@ -16,7 +16,7 @@ let dark = false;
 let prefersDark;
 
 /**
- * The colour of the theme in force, for pictures.
+ * Returns the value of the CSS color variable `name` in the current theme.
  * @param {string} name
  */
 export function themeColor(name) {
@@ -34,7 +34,7 @@ function readColor(name) {
   return (dark && values?.[1]) || values?.[0] || "";
 }
 
-/** Forgets the colours if another theme is in force; once a picture, not once a stroke. */
+/** Clears the color cache if the theme has changed. Called once per paint. */
 function syncTheme() {
   const { theme } = root.dataset;
   prefersDark ??= matchMedia("(prefers-color-scheme: dark)");
@@ -43,23 +43,23 @@ function syncTheme() {
   dark = isDark;
 }
 
-// ---- room ----
+// ---- element sizes ----
 
-/** @typedef {{width: number, height: number}} Size px */
+/** @typedef {{width: number, height: number}} Size In CSS pixels. */
 
 /** @type {WeakMap<Element, Size>} */
 const sizes = new WeakMap();
 /** @type {ResizeObserver|undefined} */
 let observer;
 
-/** Who draws anew when an element got other room. */
+/** `notify` is called when an element measured by sizeOf() changes its size. */
 export const resizeHook = { notify: () => {} };
 
 /**
- * How much room an element has. To ask the element itself in the middle of a picture makes the
- * browser lay out the page there and then; the answer here is as of the last frame.
+ * Returns the element's size as of the last frame. Reading it from the element during drawing would
+ * force a synchronous layout.
  * @param {Element} element
- * @returns {Size} nothing, while it is not shown
+ * @returns {Size} Zero while the element is not displayed.
  */
 export function sizeOf(element) {
   const cached = sizes.get(element);
@@ -79,11 +79,11 @@ function measure(element) {
   return size;
 }
 
-// ---- pictures ----
+// ---- canvas ----
 
-/** A canvas that fills the box around it. */
+/** A canvas that fills its enclosing box. */
 export class CanvasBox {
-  /** @param {string} label what it shows, for those who do not see it */
+  /** @param {string} label The description for screen readers. */
   constructor(label) {
     this.canvas = el("canvas", { role: "img", "aria-label": label });
     this.box = el("div", { class: "picture" }, this.canvas);
@@ -96,7 +96,10 @@ export class CanvasBox {
     setAttribute(this.canvas, "aria-label", label);
   }
 
-  /** @returns {CanvasRenderingContext2D|null} cleared; null when there is no room */
+  /**
+   * Resizes and clears the canvas.
+   * @returns {CanvasRenderingContext2D|null} Null if the box is too small to paint in.
+   */
   begin() {
     syncTheme();
     const ratio = Math.min(devicePixelRatio || 1, 3);
@@ -108,7 +111,7 @@ export class CanvasBox {
     if (this.canvas.height !== h) this.canvas.height = h;
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     context.clearRect(0, 0, this.width, this.height);
-    // To set it, even to what it is, makes the browser work out the page's style.
+    // Setting the font forces a style recalculation even if the value is unchanged.
     if (context.font !== FONT) context.font = FONT;
     return context;
   }
@@ -127,7 +130,7 @@ export function fillCircle(context, x, y, radius) {
 }
 
 /**
- * Round values in a range, about `count` of them.
+ * Returns about `count` round values between `from` and `to`, for an axis.
  * @param {number} from
  * @param {number} to
  * @param {number} count

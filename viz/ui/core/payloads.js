@@ -1,14 +1,14 @@
-// The whole events of what was looked at or arrived last; older ones are fetched again.
+// Caches the complete events that were received or used recently, and fetches others from vizor.
 
-/** At this many, the older half of those that were not used since is forgotten. */
+/** The capacity of the cache. When it is reached, the less recently used half is evicted. */
 const PAYLOADS_MAX = 20_000;
-/** As many as one request to /api/events may ask for. */
+/** The maximum number of events that one request to api/events may return. */
 export const FETCH_MAX = 5000;
 const UNAVAILABLE_MAX = 5000;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
-/** Two generations instead of a list by age: nothing is ever moved or deleted one by one. */
+/** An approximate LRU cache by ordinal. Two generations avoid moving or deleting single entries. */
 export class PayloadCache {
   /** @param {number} [limit] */
   constructor(limit = PAYLOADS_MAX) {
@@ -17,7 +17,7 @@ export class PayloadCache {
     this.recent = new Map();
     /** @type {Map<number, ClusterEvent>} */
     this.older = new Map();
-    /** @type {Set<number>} ordinals that vizor did not have when they were asked for */
+    /** The ordinals that were requested but that vizor did not have. @type {Set<number>} */
     this.unavailable = new Set();
   }
 
@@ -40,7 +40,10 @@ export class PayloadCache {
     this.recent = new Map();
   }
 
-  /** @param {number} n */
+  /**
+   * Returns the cached event, or undefined, and marks it as recently used.
+   * @param {number} n
+   */
   get(n) {
     const event = this.recent.get(n) ?? this.older.get(n);
     if (event && !this.recent.has(n)) this.put(event);
@@ -48,7 +51,7 @@ export class PayloadCache {
   }
 
   /**
-   * Looks without keeping it young: for walks over many.
+   * Like get(), but does not mark the event as used. Use this for scans over many events.
    * @param {number} n
    */
   peek(n) {
@@ -63,21 +66,21 @@ export class PayloadCache {
 }
 
 /**
- * A record that was opened from a file: its events, by ordinal.
+ * `local` holds the events of an opened file in ordinal order, or null if vizor is the source.
  * @type {{local: ClusterEvent[]|null}}
  */
 export const source = { local: null };
 
 /**
- * What vizor answers. Rejects with a sentence when it does not. Addresses are relative, because the
- * page may be below a path of a proxy.
- * @param {string} path below api/
+ * Returns the parsed response to a GET request. Rejects on network and HTTP errors.
+ * @param {string} path Relative to api/.
  */
 export async function fetchJson(path) {
   return (await fetchOk(`api/${path}`, { cache: "no-store" })).json();
 }
 
 /**
+ * Like fetch(), but also rejects if the HTTP status is not 2xx.
  * @param {string} path
  * @param {RequestInit} [options]
  */
@@ -88,7 +91,7 @@ export async function fetchOk(path, options) {
 }
 
 /**
- * The record's events from an ordinal on.
+ * Returns up to `count` events starting at ordinal `from`, from the opened file or from vizor.
  * @param {number} from
  * @param {number} count
  * @returns {Promise<ClusterEvent[]>}

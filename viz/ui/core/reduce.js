@@ -1,14 +1,11 @@
-// What each message of the server does to the page's record. No clock, no DOM, no network: the
-// same messages always give the same record.
+// Applies vizor's WebSocket messages to the UI's copy of the event log. These functions use no
+// clock, DOM or network, so the same messages always give the same result.
 
 import { Heartbeats } from "./causes.js";
 import { Replay } from "./replay.js";
 
 const ORDINAL_MAX = 0xffff_ffff;
-/**
- * The state of which nothing was told.
- * @type {ClusterState}
- */
+/** The cluster state before vizor has reported anything. @type {ClusterState} */
 export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term: 0, commit: 0,
   nodes: {}, faults: [], counters: {}, violations: [], checks: [] };
 
@@ -16,20 +13,23 @@ export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term:
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
 /**
- * @typedef {object} EventLog
+ * @typedef {object} EventLog The fields of the Store that these functions update.
  * @property {import("./journal.js").Journal} journal
  * @property {import("./payloads.js").PayloadCache} payloads
  * @property {Heartbeats} heartbeats
  * @property {Replay} replay
  * @property {ClusterState|null} state
- * @property {number} position the next ordinal that the stream will bring; -1 before the first
- * @property {number} serverFirst the oldest ordinal that vizor still has
- * @property {string} run names the server's record, if it tells
+ * @property {number} position The next ordinal expected from the stream; -1 before the first.
+ * @property {number} serverFirst The oldest ordinal that vizor still has.
+ * @property {string} run The ID of vizor's event log; empty if unknown.
  * @property {number} lag ms
- * @property {boolean} commands whether vizor takes commands from pages
+ * @property {boolean} commands True if vizor accepts commands from the UI.
  */
 
-/** @typedef {"grown"|"restarted"|"state"|"ignored"} Outcome what has to be brought up to date */
+/**
+ * What a message changed: rows were added, vizor has a new event log, only the state, or nothing.
+ * @typedef {"grown"|"restarted"|"state"|"ignored"} Outcome
+ */
 
 /**
  * @param {EventLog} log
@@ -82,7 +82,8 @@ function reset(log) {
 }
 
 /**
- * Events between the page's position and `from` were not sent: marks the place.
+ * Adds a fold for the events between the stream position and `from`, which vizor did not send.
+ * Returns false if there is no such gap.
  * @param {EventLog} log
  * @param {number} from
  */
@@ -131,7 +132,7 @@ function addEvent(log, event, heartbeats) {
   if (!Number.isSafeInteger(event?.n) || event.n < 0 || event.n >= ORDINAL_MAX) return;
   const routine = heartbeats.isRoutine(event);
   const row = routine ? null : heartbeats.repeats.groupOf(event);
-  // What is held already has its row.
+  // A duplicate event already has a row and must not start or join a group.
   if (!log.journal.put(event, routine, row?.n)) heartbeats.repeats.reset();
   else if (row) {
     row.add(event, heartbeats.isHeartbeat(event));
@@ -142,7 +143,7 @@ function addEvent(log, event, heartbeats) {
 }
 
 /**
- * History that the page asked for: events before what it has, or inside a fold.
+ * Adds fetched events that precede the loaded ones or lie inside a fold. `list` must be in order.
  * @param {EventLog} log
  * @param {ClusterEvent[]} list
  */
@@ -157,7 +158,7 @@ export function addHistory(log, list) {
     if (from < first) log.journal.putFold({ ...fold, to: first });
     if (last + 1 < fold.to) log.journal.putFold({ from: last + 1, to: fold.to, counts: {} });
   }
-  // What lies between stays folded.
+  // A gap between the new events and the earlier start of the journal becomes a fold.
   const before = log.journal.first;
   for (const event of list) addEvent(log, event, heartbeats);
   if (last + 1 < before) log.journal.putFold({ from: last + 1, to: before, counts: {} });
@@ -170,6 +171,6 @@ export function addHistory(log, list) {
  */
 function setState(log, state) {
   if (!state || typeof state !== "object") return;
-  // What is not told is nothing, but checks, which come on their own.
+  // Missing fields are reset, except for the checks, which arrive in messages of their own.
   log.state = { ...EMPTY, checks: log.state?.checks ?? [], ...state };
 }

@@ -1,24 +1,26 @@
-// What a node tells again and again takes one row of the table: heartbeats that reach nobody, the
-// same entries sent to a member that is down. Notable events always have a row of their own.
+// Groups repeated events into one table row, such as dropped heartbeats or retransmissions to a
+// member that is down. Notable events are never grouped.
 
-import { VIOLATION, FAULT, notableFlags, asString } from "./schema.js";
+import { asString, FAULT, notableFlags, VIOLATION } from "./schema.js";
 
-/** A row stands for as long at most: what still goes on is also said at the end of the table. */
+/**
+ * The maximum time span of a group, so that an ongoing problem reappears at the end of the table.
+ */
 const GROUP_SPAN_US = 10_000_000;
-/** Of so many kinds the first row is known; then the older half is forgotten. */
+/** The number of groups that are tracked. When it is reached, the older half is evicted. */
 const GROUPS_MAX = 1024;
 const NAMES_MAX = 16;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
-/** Events of one kind; the first one has the row. */
+/** A group of similar events, displayed in the row of the first one. */
 export class RepeatGroup {
-  /** @param {ClusterEvent} event the first */
+  /** @param {ClusterEvent} event The first event of the group. */
   constructor({ n, at }) {
     this.n = n;
     this.at = at;
     this.count = 0;
-    /** Lost messages: whose, to whom, and whether all of them were heartbeats. */
+    /** For dropped messages: the sender, the recipients, and whether all were heartbeats. */
     this.from = "";
     /** @type {string[]} */
     this.to = [];
@@ -27,7 +29,7 @@ export class RepeatGroup {
 
   /**
    * @param {ClusterEvent} event
-   * @param {boolean} isHeartbeat it is about a heartbeat
+   * @param {boolean} isHeartbeat
    */
   add({ type, node, d = {} }, isHeartbeat) {
     this.count += 1;
@@ -39,9 +41,9 @@ export class RepeatGroup {
   }
 
   /**
-   * "10 heartbeats from node2 reach no peer"
-   * @param {string} text what the first one says
-   * @param {number} others how many nodes there are besides the sender
+   * Returns the row's text, such as "10 heartbeats from node2 reach no peer".
+   * @param {string} text The text of the first event.
+   * @param {number} others The number of nodes other than the sender.
    */
   describe(text, others) {
     if (this.from === "") return `${this.count} × ${withoutTime(text)}`;
@@ -52,12 +54,18 @@ export class RepeatGroup {
   }
 }
 
-/** Timers tell how long they ran, which is never the same. @param {string} text */
+/**
+ * Removes the elapsed time from a timer event's text, because it differs every time.
+ * @param {string} text
+ */
 function withoutTime(text) {
   return text.replace(/ timer fires after .*/, " timer fires");
 }
 
-/** @param {ClusterEvent} event */
+/**
+ * Returns a string that is equal for events that belong in the same group.
+ * @param {ClusterEvent} event
+ */
 function groupKey({ type, node, text = "", d = {} }) {
   if (type === "msg.drop") return `${node} loses of ${d["from"]}: ${d["why"]}`;
   return `${node} ${type === "timer.fire" ? withoutTime(text) : text}`;
@@ -71,19 +79,19 @@ export class RepeatGrouper {
     this.older = new Map();
   }
 
-  /** What comes from now on gets rows of its own. */
+  /** Closes all groups, so that later events start new rows. */
   reset() {
     this.recent = new Map();
     this.older = new Map();
   }
 
   /**
-   * The row of an event: one that is there, or its own. Null where it must not share one.
+   * Returns an existing or new group for the event, or null if the event must not be grouped.
    * @param {ClusterEvent} event
    */
   groupOf(event) {
     const flags = notableFlags(event);
-    // Before and after who leads or what is broken has changed, the same means something else.
+    // After a role change, fault or violation, an identical event has a different meaning.
     if (flags & (FAULT | VIOLATION) || event.type === "role.change") this.reset();
     if (flags !== 0 || event.inferred) return null;
     const key = groupKey(event);

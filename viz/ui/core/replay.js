@@ -1,12 +1,12 @@
-// The cluster at any moment: the model after any prefix of what is loaded, and what the page says
-// of it, in the same words that vizor uses for now.
+// Reconstructs the cluster at any loaded event, and summarizes its health in the same words that
+// vizor uses for the live state.
 
 import { ClusterModel } from "./model.js";
 import { EntryTree } from "./tree.js";
 
 const KEYFRAME_EVERY = 512;
 const KEYFRAMES_MAX = 2048;
-/** Without a keyframe before it, a place is reached from at most this many events before. */
+/** The maximum number of events to replay. Without a keyframe that close, a replay starts empty. */
 const REPLAY_MAX = 4096;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -14,11 +14,11 @@ const REPLAY_MAX = 4096;
 /** @typedef {import("./types.js").NodeState} NodeState */
 /** @typedef {import("./journal.js").Journal} Journal */
 /** @typedef {import("./payloads.js").PayloadCache} PayloadCache */
-/** @typedef {{end: number, model: ClusterModel}} Keyframe the model before the event `end` */
+/** @typedef {{end: number, model: ClusterModel}} Keyframe The model before event `end`. */
 
 /**
- * The model is kept at the end, and copied now and then on the way so that any other place is near
- * one that is known.
+ * Maintains the live model and saves periodic copies as keyframes, so that any earlier state can be
+ * rebuilt by replaying a few events.
  */
 export class Replay {
   constructor() {
@@ -27,11 +27,14 @@ export class Replay {
     this.next = 0;
     /** @type {Keyframe[]} */
     this.keyframes = [];
-    /** Where each of those who ask looked last. @type {(Keyframe|null)[]} */
+    /**
+     * The result of the last at() call for each slot, from which the next call can continue.
+     * @type {(Keyframe|null)[]}
+     */
     this.last = [];
   }
 
-  /** @param {ClusterEvent} event the next one of the stream */
+  /** @param {ClusterEvent} event The next event of the stream. */
   apply(event) {
     const newest = this.keyframes.at(-1);
     if (!newest || event.n - newest.end >= KEYFRAME_EVERY) this.#addKeyframe(event.n);
@@ -42,14 +45,14 @@ export class Replay {
   /** @param {number} end */
   #addKeyframe(end) {
     this.keyframes.push({ end, model: this.live.copy() });
-    // Thinned out, not cut off: every place stays within reach of one.
+    // Drop every other keyframe instead of the oldest, so that the whole log stays covered.
     if (this.keyframes.length > KEYFRAMES_MAX) {
       this.keyframes = this.keyframes.filter((_, i) => i % 2 === 0);
     }
   }
 
   /**
-   * Events before `n` were not sent; this is how vizor sees the cluster there.
+   * Continues at ordinal `n` with vizor's `state`, after the stream has skipped events.
    * @param {number} n
    * @param {ClusterState} state
    */
@@ -59,18 +62,19 @@ export class Replay {
     this.#addKeyframe(n);
   }
 
-  /** @param {ClusterEvent[]} events older ones, in order */
+  /** @param {ClusterEvent[]} events Earlier events, in order. */
   addHistory(events) {
     for (const event of events) this.tree.apply(event);
     this.last = [];
   }
 
   /**
-   * The model before the event `end`, or the first ordinal whose whole event is needed for it.
+   * Returns the model before event `end`. If a required event is not cached, returns its ordinal
+   * instead; the caller should fetch it and retry. A later call may modify the returned model.
    * @param {number} end
    * @param {Journal} journal
    * @param {PayloadCache} payloads
-   * @param {number} [slot] asks: each gets a model that the others do not move on
+   * @param {number} [slot] Identifies the caller. Calls with other slots do not affect its model.
    * @returns {ClusterModel|number}
    */
   at(end, journal, payloads, slot = 0) {
@@ -92,6 +96,7 @@ export class Replay {
   }
 
   /**
+   * Returns the closest starting point for a replay up to `end`.
    * @param {number} end
    * @param {Journal} journal
    * @param {Keyframe|null} last
@@ -109,8 +114,9 @@ export class Replay {
 }
 
 /**
+ * Converts a model to the format in which vizor reports the cluster state.
  * @param {ClusterModel} model
- * @param {Partial<ClusterState>|null} latest for what belongs to no moment: counters and checks
+ * @param {Partial<ClusterState>|null} latest Supplies counters, violations and checks.
  * @returns {ClusterState}
  */
 export function stateOf(model, latest) {
@@ -133,7 +139,10 @@ export function stateOf(model, latest) {
   return state;
 }
 
-/** @param {Record<string, NodeState>} nodes */
+/**
+ * Returns the name of the running leader with the highest term, or null.
+ * @param {Record<string, NodeState>} nodes
+ */
 function leaderOf(nodes) {
   /** @type {string|null} */
   let leader = null;

@@ -1,23 +1,29 @@
-// How nodes are ordered, named and coloured, the same in every view.
+// The node order, role labels and term colors that all views share.
 
 import { sanitize } from "./sanitize.js";
 
 const ORDER = new Intl.Collator("en", { numeric: true });
 
 /**
- * The nodes of a state in the order of their names, "node2" before "node10".
+ * Returns the node names in natural order: "node2" precedes "node10".
  * @param {import("./types.js").ClusterState|null} state
  */
 export function nodeNames(state) {
   return Object.keys(state?.nodes ?? {}).sort(ORDER.compare);
 }
 
-/** @param {import("./types.js").NodeState} node */
+/**
+ * Returns the node's role if it is up, and otherwise "silent" or "stopped".
+ * @param {import("./types.js").NodeState} node
+ */
 export function roleLabel(node) {
   return sanitize(node.alive === "up" ? node.role : node.alive, 14);
 }
 
-/** @param {number} term */
+/**
+ * Returns the suffix of the term's CSS class: 0 to 6, or "none" for term 0.
+ * @param {number} term
+ */
 export function termColor(term) {
   return term > 0 ? (term - 1) % 7 : "none";
 }

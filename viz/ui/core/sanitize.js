@@ -1,10 +1,10 @@
-// Keys, values, node ids and log text come from strangers. What they may not do is act, hide or
-// reorder: characters without a shape of their own are spelled out, and long text is cut.
+// Makes untrusted text, such as keys, values, node IDs and log lines, safe to display. Characters
+// that could hide or reorder text are shown as code points, and long text is truncated.
 
-// Controls, what reorders, unpaired surrogates, separators of lines, and all that a font draws
-// nothing for: zero-width characters, variation selectors, fillers, tags; and two odd spaces.
+// Control and format characters (including bidirectional overrides), unpaired surrogates, line
+// separators, default-ignorable code points, and two narrow spaces.
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}\u202f\u205f]/gu;
-// Stacks of combining marks paint over the rows above and below.
+// A long run of combining marks would paint over the adjacent rows.
 const STACKED_MARKS = /(\p{M}{3})\p{M}+/gu;
 
 const TEXT_MAX = 400;
@@ -16,7 +16,8 @@ function escapeCharacter(character) {
 }
 
 /**
- * Text as it may be shown: one line, every character visible, at most `max` characters.
+ * Returns `value` as one line with invisible characters escaped. Input beyond `max` characters is
+ * replaced by an ellipsis.
  * @param {unknown} value
  * @param {number} [max]
  */
@@ -29,7 +30,7 @@ export function sanitize(value, max = TEXT_MAX) {
 }
 
 /**
- * Like visible, but keeps line breaks and indentation: for JSON that the page itself laid out.
+ * Like sanitize(), but preserves line breaks. Intended for the output of formatJson().
  * @param {string} text
  * @param {number} max
  */
@@ -40,7 +41,7 @@ export function sanitizeBlock(text, max) {
 }
 
 /**
- * JSON with short objects and lists kept on one line.
+ * Pretty-prints JSON, keeping short nested objects and arrays on one line.
  * @param {unknown} value
  * @param {string} [indent]
  * @returns {string}

@@ -1,28 +1,33 @@
-// What the page knows about the types of events: a word, an icon and a colour for each, and what is
-// notable. A type it does not know is shown like any other, as "event".
+// The UI's knowledge of event types: their labels, icons and colors, which are notable, and how to
+// read common fields. An unknown type is displayed with the generic label "event".
 
-// ---- what is known of a row, in one number ----
+// ---- row flags ----
 
+/** The row holds an event or, together with FOLD, a fold. */
 export const PRESENT = 1;
 export const ROUTINE = 2;
+/** The event reached vizor after later events had already been sent to the UI. */
 export const LATE = 4;
+/** vizor derived the event from a plain-text log line. */
 export const INFERRED = 8;
+/** The event reports that other events were lost. */
 export const GAP = 16;
 export const FOLD = 32;
-/** What the scrubber marks and what one can step to: see notabilityOf. */
+/** This flag and the next three mark the events that shortcuts jump to. See notableFlags(). */
 export const NOTABLE = 64;
 export const ELECTION = 128;
 export const FAULT = 256;
 export const VIOLATION = 512;
-/** It says what an earlier one said, and has no row of its own. */
+/** The event repeats an earlier one and is counted in that event's row (repeats.js). */
 export const REPEATED = 1024;
 
-// ---- types ----
+// ---- event types ----
 
 /** @typedef {{label: string, icon: string, family: string}} Kind */
 
 /**
- * Lines of words by their first one; a stranger's name may be "constructor", so it is a map.
+ * Parses lines of words into a map from each line's first word to the rest. A Map is used because
+ * an untrusted type name could be "constructor".
  * @param {string} text
  */
 function parseTable(text) {
@@ -30,7 +35,7 @@ function parseTable(text) {
   return new Map(lines.map(([name = "", ...rest]) => [name, rest]));
 }
 
-/** type -> word, icon, family (its colour) */
+/** Each line has an event type, its label, its icon and its color family. */
 const KINDS = parseTable(`
   node.start start power node
   node.stop stop stop fault
@@ -74,7 +79,7 @@ const KINDS = parseTable(`
   fold folded torn fault
 `);
 
-/** module -> icon, family; of free log lines */
+/** Each line has the module of a plain log message, its icon and its color family. */
 const MODULES = parseTable(`
   raft crown role
   store disk store
@@ -86,7 +91,7 @@ const MODULES = parseTable(`
   node text node
 `);
 
-/** section of the Raft paper (extended version) -> types */
+/** Each line has a section of the extended Raft paper and the event types that it covers. */
 const PAPER = parseTable(`
   5.1 term.change hs.persist
   5.2 timer.fire role.change leader.seen
@@ -117,7 +122,7 @@ export function kindOf(type, mod) {
 
 /**
  * @param {string} type
- * @returns {string} where the Raft paper speaks of it; empty for nowhere
+ * @returns {string} A reference to the Raft paper, or "" if no section covers the type.
  */
 export function paperSection(type) {
   for (const [section, types] of PAPER) {
@@ -127,7 +132,8 @@ export function paperSection(type) {
 }
 
 /**
- * Whether a message is drawn as a reply. WriteInProgress precedes a reply that awaits an fsync.
+ * Returns true if a message is drawn as a reply. WriteInProgress precedes a reply that awaits an
+ * fsync.
  * @param {string} kind
  */
 export function isReply(kind) {
@@ -135,7 +141,7 @@ export function isReply(kind) {
 }
 
 /**
- * The flags of the events one steps to: roles, votes, commits by quorum, removals, faults, clients.
+ * Returns the event's NOTABLE, ELECTION, FAULT and VIOLATION flags.
  * @param {import("./types.js").ClusterEvent} event
  */
 export function notableFlags({ type, d = {} }) {
@@ -159,7 +165,7 @@ export function notableFlags({ type, d = {} }) {
 }
 
 /**
- * The keys an event speaks of, for the filter key:k.
+ * Returns the keys that an event mentions, for the filter "key:".
  * @param {import("./types.js").ClusterEvent} event
  * @returns {string[]}
  */
@@ -177,7 +183,7 @@ export function keysOf(event) {
 const INDEX_FIELDS = ["index", "to", "last", "first", "match", "from"];
 
 /**
- * The log index an event is about, for the filter idx:15; 0 when it is about none.
+ * Returns the log index that an event refers to, for the filter "idx:", or 0 if there is none.
  * @param {import("./types.js").ClusterEvent} event
  */
 export function indexOf(event) {
@@ -189,7 +195,7 @@ export function indexOf(event) {
 }
 
 /**
- * "from 14 · to 15 · by quorum": the fields on one line, short ones only.
+ * Formats up to ten fields on one line, such as "from 14 · to 15 · by quorum".
  * @param {Record<string, any>|undefined} details
  */
 export function summaryOf(details) {
@@ -206,7 +212,7 @@ export function summaryOf(details) {
 }
 
 /**
- * What a fault does, in vizor's words: "node2 cut off".
+ * Returns vizor's description of a fault event, or the fault's kind and target if there is none.
  * @param {import("./types.js").ClusterEvent} event
  */
 export function describeFault(event) {
@@ -215,21 +221,27 @@ export function describeFault(event) {
 }
 
 /**
- * Where a fault is in force: who tells of it may be another.
+ * Returns the name or address of the node that a fault affects, which may not be the reporter.
  * @param {import("./types.js").ClusterEvent} event
  */
 export function faultTarget(event) {
   return asString(event.d?.["params"]?.["node"]) || String(event.node);
 }
 
-// ---- what an event tells may be anything ----
+// ---- reading untrusted event fields ----
 
-/** @param {unknown} value */
+/**
+ * Returns `value` if it is a finite, non-negative number, and 0 otherwise.
+ * @param {unknown} value
+ */
 export function asNumber(value) {
   return typeof value === "number" && Number.isFinite(value) && value >= 0 ? value : 0;
 }
 
-/** @param {unknown} value */
+/**
+ * Returns `value` if it is a string, and "" otherwise.
+ * @param {unknown} value
+ */
 export function asString(value) {
   return typeof value === "string" ? value : "";
 }

@@ -1,22 +1,23 @@
-// Finds in the whole record, of which the page may hold a small part: a text, a term as the table
-// writes it ("T3"), or a time ("14:56", "14:56:25.70"). Vizor searches the events as JSON.
+// Searches the entire event log, including events that are not loaded. A query is a text, a Raft
+// term ("T3") or a time of day ("14:56", "14:56:25.70"). vizor matches against the events' JSON.
 
-import { fetchJson, fetchEvents, source } from "./payloads.js";
+import { fetchEvents, fetchJson, source } from "./payloads.js";
 import { timeOfDay } from "./time.js";
 
 const TIME = /^(\d\d):(\d\d)(?::(\d\d)(\.\d{1,4})?)?$/;
 const DAY_US = 86_400_000_000;
-/** A record is looked through for a time on as many days at most, the latest ones. */
+/** A search for a time of day covers at most this many of the most recent days. */
 const DAYS_MAX = 60;
 const ELECTIONS_MAX = 12;
-/** One answer is as far as vizor looks at once. */
+/** vizor scans a limited range per request. This limits the number of requests of one search. */
 const REQUESTS_MAX = 200;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /** @typedef {1|-1} Step */
 
 /**
- * As JSON in ASCII has it, which is how vizor keeps events: a piece of JSON, and what is in a text.
+ * Returns the strings to search for in vizor's ASCII-only JSON: the text as a JSON fragment and as
+ * the content of a JSON string.
  * @param {string} text
  */
 export function searchPatterns(text) {
@@ -28,9 +29,9 @@ export function searchPatterns(text) {
 }
 
 /**
- * The nearest event that holds the text, in either case; -1 if there is none that way.
+ * Returns the ordinal of the nearest matching event in the direction `step`, or -1. Ignores case.
  * @param {string} text
- * @param {number} from the event from which; it is not looked at
+ * @param {number} from The ordinal to start from, exclusive.
  * @param {Step} step
  */
 export async function findNearest(text, from, step) {
@@ -54,7 +55,7 @@ function findNearestLocal(events, text, from, step) {
   const matches = (/** @type {ClusterEvent} */ event) => {
     if ((event.n - from) * step <= 0) return false;
     const json = JSON.stringify(event).toLowerCase();
-    // Clocks without a date tell seconds since the start of something.
+    // Times from a clock without a date are displayed as seconds, so match that form too.
     return patterns.some((pattern) => json.includes(pattern)) ||
       timeOfDay(event.at).startsWith(text);
   };
@@ -62,7 +63,7 @@ function findNearestLocal(events, text, from, step) {
 }
 
 /**
- * One answer is as far as vizor looks at once; it says where to go on.
+ * Searches on the server. Each request scans a limited range and returns where to continue.
  * @param {(path: string) => Promise<any>} request
  * @param {string} text
  * @param {number} from
@@ -79,9 +80,9 @@ export async function findNearestRemote(request, text, from, step) {
   }
 }
 
-// ---- times ----
+// ---- searching by time ----
 
-/** The first and one after the last ordinal of the record. */
+/** Returns the first ordinal of the event log and one past the last. */
 async function logBounds() {
   const { local } = source;
   if (local) return { first: local[0]?.n ?? 0, end: (local.at(-1)?.n ?? -1) + 1 };
@@ -95,7 +96,8 @@ async function timeAt(n) {
 }
 
 /**
- * The first event that is not before a time: events are nearly in order of time.
+ * Returns the first ordinal in [low, high) whose time is at least `us`, or `high`. Uses binary
+ * search, because events are almost exactly in time order.
  * @param {number} us
  * @param {number} low
  * @param {number} high
@@ -111,7 +113,7 @@ async function firstNotBefore(us, low, high) {
 }
 
 /**
- * When a time of day was, on each day of the record, by the reader's clock.
+ * Returns the occurrences of a local time of day between `begin` and `end`, in µs, oldest first.
  * @param {string} text
  * @param {number} begin µs
  * @param {number} end µs
@@ -129,7 +131,7 @@ export function matchingTimes(text, begin, end) {
 }
 
 /**
- * The next event of that time; where nothing happened then, the first one after it.
+ * Returns the nearest event at that time of day or, if there is none, the first event after it.
  * @param {string} text
  * @param {number} from
  * @param {Step} step
@@ -147,13 +149,13 @@ async function findNearestTime(text, from, step) {
   return -1;
 }
 
-// ---- what tells the terms of entries ----
+// ---- fetching earlier events for the log and key views ----
 
 /**
- * The last elections that were won, and the newest commit, before an ordinal: from them follow the
- * terms of the entries that the page has no event of.
+ * Fetches the last elections and the last commit before ordinal `before`. The terms of older log
+ * entries can be inferred from them (terms.js).
  * @param {number} before
- * @returns {Promise<ClusterEvent[]>} in order
+ * @returns {Promise<ClusterEvent[]>} In log order.
  */
 export async function fetchTermEvents(before) {
   const commit = await findNearestRemote(fetchJson, '"type":"commit"', before, -1);
@@ -162,11 +164,12 @@ export async function fetchTermEvents(before) {
   return fetchByOrdinals(numbers);
 }
 
-/** Of proposals, of what came of transactions, and of revisions: each so many. */
+/** The limit for each of the three event types that fetchKeyEvents() requests. */
 const KEY_EVENTS_MAX = 100;
 
 /**
- * The events that tell what the store has: of a quiet cluster they came long ago.
+ * Fetches the last proposals and apply events before ordinal `before`. In an idle cluster, the
+ * writes to the store are much older than the loaded events.
  * @param {number} before
  */
 export async function fetchKeyEvents(before) {
@@ -176,7 +179,7 @@ export async function fetchKeyEvents(before) {
 }
 
 /**
- * The numbers of the newest events that hold a text.
+ * Returns the ordinals of about `count` of the newest events before `before` that contain `text`.
  * @param {string} text
  * @param {number} count
  * @param {number} before

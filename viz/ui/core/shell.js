@@ -1,5 +1,5 @@
-// What there is once on the page, whichever of its levels is in front: the story, the connection to
-// vizor, and the keys.
+// The singletons that the home view and the advanced views share: the timeline, the connection to
+// vizor and the keyboard dispatcher.
 
 import { createKeyDispatcher } from "./shortcuts.js";
 import { login } from "./login.js";
@@ -8,20 +8,20 @@ import { Timeline } from "./timeline.js";
 
 /** @typedef {import("./net.js").Listener} Listener */
 
-/** Keys are heard from the first moment on, and kept until something can act on them. */
+/** Created first, so that keys pressed during startup are queued instead of lost. */
 export const keys = createKeyDispatcher();
 
 export const timeline = new Timeline();
 
-/** Who hears what vizor tells. @type {Listener[]} */
+/** The receivers of vizor's messages. @type {Listener[]} */
 const listeners = [timeline, login];
-/** The record of events, once an expert's view needs one: vizor goes on where it stands. */
+/** The position at which vizor resumes the stream. It is empty until a store is attached. */
 const resumePoint = { run: () => "", after: () => -1 };
 
 export const connection = createConnection(listeners, resumePoint);
 
 /**
- * Hears from now on, and from as far back as vizor tells a new page.
+ * Subscribes the store to the stream. Reconnects, so that vizor sends a keyframe and recent events.
  * @param {Listener & {run: string, position: number}} store
  */
 export function attachStore(store) {
@@ -35,7 +35,7 @@ export function attachStore(store) {
 const styles = new Map();
 
 /**
- * Loads a style, once. A page that was saved as a file has them all inside.
+ * Loads a style sheet once. Does nothing in an HTML export, which has its styles inline.
  * @param {string} name
  */
 export function loadStylesheet(name) {

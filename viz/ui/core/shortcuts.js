@@ -1,13 +1,13 @@
-// Every key of the page, once: for the handler and for the help.
+// The keyboard shortcuts of the advanced views, and the key dispatcher of the whole UI.
 
 import { el } from "./dom.js";
 
-/** More keys than these are not kept. */
+/** The maximum number of key presses that are queued while there is no handler. */
 const QUEUED_KEYS_MAX = 20;
 
-/** @typedef {{keys: string[], text: string}} Binding the first key names it */
+/** @typedef {{keys: string[], text: string}} Binding Its first key identifies it. */
 
-/** @type {Binding[]} keys, and what the help says of them */
+/** Each line has the keys of a shortcut and its help text. @type {Binding[]} */
 export const BINDINGS = `
 Space pause or resume
 l follow live: go to the latest event
@@ -60,7 +60,7 @@ Escape leave the filter, clear the selection
 });
 
 /**
- * @typedef {object} KeyPress the parts of a KeyboardEvent that matter
+ * @typedef {object} KeyPress The relevant fields of a KeyboardEvent.
  * @property {string} key
  * @property {boolean} ctrlKey
  * @property {boolean} metaKey
@@ -70,8 +70,9 @@ Escape leave the filter, clear the selection
 
 /**
  * @param {KeyPress} event
- * @param {"text"|"control"|"page"} focus what has the focus: a text box, a button or link, neither
- * @returns {string} the key, empty for none that acts
+ * @param {"text"|"control"|"page"} focus The focused element: a text box, a button or link, or
+ *   neither.
+ * @returns {string} The shortcut's key name, or "" if the browser should handle the key.
  */
 export function keyOf(event, focus) {
   if (event.ctrlKey || event.metaKey || event.altKey) return "";
@@ -89,7 +90,7 @@ export function bindingOf(key) {
 const GLYPHS = "Left← Right→ Up↑ Down↓";
 
 /**
- * A key as it is printed on the keyboard.
+ * Returns the key as it is printed on a keyboard.
  * @param {string} key
  */
 export function keyLabel(key) {
@@ -98,7 +99,7 @@ export function keyLabel(key) {
 }
 
 /**
- * @param {any} target of a key: what has the focus
+ * @param {any} target The target of a keyboard event.
  * @returns {"text"|"control"|"page"}
  */
 function focusKind(target) {
@@ -107,8 +108,7 @@ function focusKind(target) {
 }
 
 /**
- * Hears the keys of the page. They are kept while nobody can act on them: what was pressed then is
- * done as soon as somebody can.
+ * Listens for key presses and passes them to a handler. While there is no handler, they are queued.
  */
 export function createKeyDispatcher() {
   /** @type {KeyboardEvent[]} */
@@ -122,11 +122,12 @@ export function createKeyDispatcher() {
   };
   document.addEventListener("keydown", onKeyDown);
   return {
-    /** As if it were pressed. */
+    /** Simulates a key press. */
     press: (/** @type {string} */ key) => handler?.(key),
     /**
-     * @param {((key: string) => boolean)|null} next tells whether a key did something; null: nobody
-     *   can act for now
+     * Sets the handler and passes the queued key presses to it.
+     * @param {((key: string) => boolean)|null} next Returns true if it handled the key. Null makes
+     *   the dispatcher queue keys.
      */
     setHandler(next) {
       handler = next;
@@ -136,7 +137,7 @@ export function createKeyDispatcher() {
 }
 
 /**
- * Does what the key does: whoever hears the page's clicks goes by the attribute.
+ * Returns a button that triggers a shortcut. app.js dispatches clicks by `aria-keyshortcuts`.
  * @param {string} key
  * @param {Element|string} content
  */

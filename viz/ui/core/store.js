@@ -1,21 +1,23 @@
-// All state of the page. Views read it and never keep their own.
+// The state of the advanced views: the loaded events, the filter and the cursor. The store also
+// fetches earlier events on demand. Views read it when they draw, and change it through its
+// methods.
 
 import { compileFilter, DEFAULT_FILTER, parseFilter } from "./filter.js";
 import { causalChain, Heartbeats } from "./causes.js";
 import { PRESENT } from "./schema.js";
 import { CHUNKS_MAX, Journal } from "./journal.js";
-import { fetchEvents, FETCH_MAX, PayloadCache } from "./payloads.js";
+import { FETCH_MAX, fetchEvents, PayloadCache } from "./payloads.js";
 import { Replay, stateOf } from "./replay.js";
-import { reduce, addHistory } from "./reduce.js";
+import { addHistory, reduce } from "./reduce.js";
 import { Rows } from "./table.js";
 import { Rate, ServerClock } from "./time.js";
 
-/** What a first load has in the table, if vizor has as many. */
+/** The number of events to load initially, if vizor has that many. */
 const FIRST_LOAD = 2000;
 const REFETCH_PAUSE_MS = 100;
-/** Whole events that are fetched at once for a place in the past. */
+/** The number of events to fetch at once around a position in the past. */
 const CONTEXT_EVENTS = 1000;
-/** A request that failed is not repeated by itself before this time. */
+/** After a failed request, automatic loading waits this long. */
 const LOAD_RETRY_MS = 3000;
 
 /** @typedef {import("./types.js").ClusterState} ClusterState */
@@ -34,7 +36,7 @@ export class Store {
     this.state = null;
     this.position = -1;
     this.serverFirst = 0;
-    /** The first ordinal that came about while the page was connected. */
+    /** The first ordinal that vizor recorded after this connection was established. */
     this.liveFrom = 0;
     this.run = "";
     this.lag = -1;
@@ -50,16 +52,15 @@ export class Store {
     /** @type {"nodes"|"flat"} */
     this.mode = "nodes";
     this.view = "overview";
-    /** The event at the cursor; -1: the cursor is at the end of what is shown. */
+    /** The ordinal of the selected event, or -1 if the cursor is at the end of the shown events. */
     this.selected = -1;
     this.open = false;
-    /** Whether all but the causes of the event at the cursor is faded. */
+    /** True if everything outside the causal chain of the selected event is faded. */
     this.onlyCauses = false;
     this.playing = false;
-    /** For which part of the record terms were asked for. */
-    /** @type {Set<string>} */
+    /** Identifies the prefetch() calls that were already made. @type {Set<string>} */
     this.prefetched = new Set();
-    /** Elections before the part that the page holds. */
+    /** The elections that prefetch() found, which may precede the loaded events. */
     this.elections = /** @type {import("./types.js").ClusterEvent[]} */ ([]);
     this.chainKey = "";
     /** @type {number[]} */
@@ -69,17 +70,22 @@ export class Store {
     this.cursorModel = this.replay.live;
     /** @type {ClusterState|null} */
     this.cursorState = null;
-    /** The model at the cursor needs events that are being fetched. */
+    /** True while the model at the cursor is stale because its events are being fetched. */
     this.waiting = false;
     this.refetching = false;
-    /** Someone asked while another request was under way. */
+    /** True if refetch() was called while a request was in flight. */
     this.refetchAgain = false;
     this.loading = false;
     this.loadAfter = 0;
     this.notice = "";
-    /** Grows when rows moved: a prepended history, another filter, a restarted server. */
+    /**
+     * Incremented when rows move: after loading history, changing the filter or a vizor restart.
+     */
     this.generation = 0;
-    /** @type {(streamed?: boolean) => void} told whether it is not the user's doing */
+    /**
+     * Called after each change. `streamed` is true if user input did not cause it.
+     * @type {(streamed?: boolean) => void}
+     */
     this.onChange = () => {};
   }
 
@@ -106,7 +112,7 @@ export class Store {
   }
 
   /**
-   * What vizor had already when the page came is no news.
+   * Updates the event rate, excluding events that vizor recorded before the connection was made.
    * @param {any} message
    * @param {number} now
    */
@@ -128,6 +134,7 @@ export class Store {
   }
 
   /**
+   * Filters the ordinals in [from, to) again; by default, all of them.
    * @param {number} [from]
    * @param {number} [to]
    */
@@ -144,7 +151,7 @@ export class Store {
 
   // ---- history ----
 
-  /** @param {number} expected events that vizor is about to send by itself */
+  /** @param {number} expected The number of events that the stream will deliver anyway. */
   #loadFirst(expected) {
     const missing = FIRST_LOAD - this.journal.count - expected;
     if (missing > 0 && this.journal.folds.size === 0) void this.loadEarlier(missing);
@@ -155,7 +162,8 @@ export class Store {
   }
 
   /**
-   * Whether scrolling up may ask for more by itself: not without end, and not over and over.
+   * Returns true if a view may load earlier events automatically: no request is in flight or has
+   * just failed, and the journal has capacity left.
    * @param {number} now ms
    */
   mayLoadEarlier(now) {
@@ -163,12 +171,12 @@ export class Store {
       now >= this.loadAfter && this.journal.chunks.size < CHUNKS_MAX - 1;
   }
 
-  /** The first ordinal of the table, or where it will begin. */
+  /** The lowest loaded ordinal, or the stream position if nothing is loaded. */
   get earliest() {
     return this.journal.end === 0 ? Math.max(this.position, 0) : this.journal.first;
   }
 
-  /** @param {number} [count] at most FETCH_MAX */
+  /** @param {number} [count] At most FETCH_MAX. */
   async loadEarlier(count = FETCH_MAX) {
     const to = this.earliest;
     const from = Math.max(this.serverFirst, to - count);
@@ -176,7 +184,7 @@ export class Store {
   }
 
   /**
-   * Fetches what a fold hides, as much as one request may bring.
+   * Loads up to FETCH_MAX events of the fold that starts at `from`.
    * @param {number} from
    */
   async unfold(from) {
@@ -185,7 +193,7 @@ export class Store {
   }
 
   /**
-   * What is around an event, however far from the rest.
+   * Loads the events around ordinal `n`, unless that event is already loaded.
    * @param {number} n
    */
   async loadAround(n) {
@@ -195,6 +203,7 @@ export class Store {
   }
 
   /**
+   * Adds the events in [from, to) to the journal. Does nothing if another load is in progress.
    * @param {number} from
    * @param {number} to
    */
@@ -213,7 +222,7 @@ export class Store {
       addHistory(this, inRange);
       this.modelKey = "";
       this.chainKey = "";
-      // What follows the new events may be a fold.
+      // Include `to`, where a new fold may start.
       this.#rebuild(from, to + 1);
     } catch (error) {
       this.notice = /** @type {Error} */ (error).message;
@@ -225,7 +234,7 @@ export class Store {
   }
 
   /**
-   * Whole events for rows that are looked at again.
+   * Fetches complete events that were evicted from the cache. Runs one request at a time.
    * @param {number} from
    * @param {number} count
    */
@@ -236,11 +245,11 @@ export class Store {
     this.refetching = true;
     try {
       for (const event of await fetchEvents(from, count)) this.payloads.put(event);
-      // Asked for once: what vizor no longer has would be asked for without end.
+      // Remember that vizor no longer has the event, or the views would request it forever.
       if (!this.payloads.peek(from)) this.payloads.markUnavailable(from);
       this.changed();
     } catch {
-      // Rows stay without their fields; the banner tells of a lost connection.
+      // The rows remain without details. The banner reports a lost connection.
     } finally {
       setTimeout(() => {
         this.refetching = false;
@@ -250,8 +259,8 @@ export class Store {
   }
 
   /**
-   * Asks vizor for earlier events that tell of the log, each kind once, while the page holds only a
-   * part of the record.
+   * Adds earlier events to the entry tree if only part of the event log is loaded. Runs once for
+   * each `kind`, and again if vizor's event log is replaced or trimmed.
    * @param {string} kind
    * @param {(before: number) => Promise<import("./types.js").ClusterEvent[]>} eventsBefore
    */
@@ -266,24 +275,27 @@ export class Store {
       if (elections.length > 0) this.elections = elections;
       this.changed();
     } catch {
-      // It stays unknown; the banner tells of a lost connection.
+      // The data remains unknown. The banner reports a lost connection.
     }
   }
 
-  // ---- what is shown ----
+  // ---- the cursor ----
 
-  /** One more than the ordinal of the last event that the views show the effect of. */
+  /** One past the ordinal of the last event whose effect the views show. */
   get cursorEnd() {
     if (this.selected >= 0) return this.selected + 1;
     return this.paused ? this.paused.n : this.journal.end;
   }
 
-  /** The time at the cursor, µs. */
+  /** The time at the cursor in µs. */
   get cursorAt() {
     return this.journal.timeAt(this.cursorEnd - 1);
   }
 
-  /** The cluster at the cursor. */
+  /**
+   * The cluster model at the cursor. If events must be fetched first, returns the previous model
+   * and sets `waiting`.
+   */
   get model() {
     const end = this.cursorEnd;
     const key = `${end} ${end >= this.replay.next ? "live" : ""}`;
@@ -300,8 +312,8 @@ export class Store {
   }
 
   /**
-   * The cluster at the end of what came. While a new page still gets the events behind a keyframe,
-   * vizor has no words for it; the model has.
+   * The latest cluster state. While the UI is catching up from a keyframe, vizor sends no health
+   * summary, so the state is derived from the model.
    */
   get latest() {
     const { state, replay } = this;
@@ -309,6 +321,7 @@ export class Store {
     return stateOf(replay.live, state);
   }
 
+  /** The cluster state at the cursor, or null before vizor has sent one. */
   get shownState() {
     if (this.selected < 0) return this.paused ? this.paused.state : this.latest;
     const model = this.model;
@@ -316,7 +329,7 @@ export class Store {
     return this.cursorState;
   }
 
-  /** The event at the cursor and its causes, back to the first that is known. */
+  /** The ordinals of the selected event and its known causes; empty if nothing is selected. */
   get chain() {
     const key = `${this.selected} ${this.journal.first}`;
     if (key === this.chainKey) return this.chainList;
@@ -325,7 +338,7 @@ export class Store {
     return this.chainList;
   }
 
-  /** Ordinal of the event at the cursor, also when the cursor is at the end. */
+  /** The ordinal of the event at the cursor: the selected event, or else the last one shown. */
   get cursor() {
     return this.selected >= 0 ? this.selected : this.journal.nearest(this.cursorEnd, -1, PRESENT);
   }
@@ -338,15 +351,19 @@ export class Store {
     return this.rows.length - this.shownRows;
   }
 
-  /** @param {number} now ms */
+  /**
+   * Freezes the views at the latest event. New events are still received.
+   * @param {number} now ms
+   */
   pause(now) {
     if (this.paused) return;
     this.paused = { n: this.journal.end, at: now, state: this.latest };
-    // What is shown must not change.
+    // Later events must not change the counts in the rows that are shown.
     this.heartbeats.repeats.reset();
     this.changed();
   }
 
+  /** Clears the selection and resumes following the latest event. */
   follow() {
     this.playing = false;
     this.onlyCauses = false;
@@ -356,7 +373,10 @@ export class Store {
     this.changed();
   }
 
-  /** @param {string} text */
+  /**
+   * Applies a filter. If the text is invalid, sets `filterError` and keeps the previous filter.
+   * @param {string} text
+   */
   setFilter(text) {
     this.filterText = text;
     const parsed = parseFilter(text);
@@ -381,8 +401,9 @@ export class Store {
   }
 
   /**
+   * Pauses and selects event `n`; -1 clears the selection.
    * @param {number} n
-   * @param {boolean} open
+   * @param {boolean} open Whether to expand the event's details in the table.
    * @param {number} now ms
    */
   select(n, open, now) {

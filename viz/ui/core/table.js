@@ -1,4 +1,4 @@
-// The table's rows: which events pass the filter, and where the table stands among them.
+// The data behind the events table: the filtered rows and the virtual scroll position.
 
 import { CHUNK_ROWS } from "./journal.js";
 import { PRESENT } from "./schema.js";
@@ -9,7 +9,7 @@ const SCROLLER_MAX = 8_000_000;
 
 /** @typedef {import("./journal.js").Journal} Journal */
 
-/** The ordinals that pass the filter, in order: what the table can scroll over. */
+/** The ordinals that match the filter, in ascending order. */
 export class Rows {
   constructor() {
     this.list = new Uint32Array(4096);
@@ -18,7 +18,7 @@ export class Rows {
   }
 
   /**
-   * Looks at a stretch of ordinals, for the first time or again; the other rows stay.
+   * Applies the filter to the ordinals in [from, to). Rows outside that range are kept.
    * @param {Journal} journal
    * @param {(n: number) => boolean} filter
    */
@@ -50,13 +50,16 @@ export class Rows {
     this.length += 1;
   }
 
-  /** @param {number} row */
+  /**
+   * Returns the ordinal in a row, or -1 if the row does not exist.
+   * @param {number} row
+   */
   at(row) {
     return row >= 0 && row < this.length ? (this.list[row] ?? -1) : -1;
   }
 
   /**
-   * How many rows have an ordinal below n.
+   * Returns the number of rows with an ordinal below `n`, which is also the row index of `n`.
    * @param {number} n
    */
   countBelow(n) {
@@ -72,18 +75,21 @@ export class Rows {
 }
 
 /**
- * Where the table stands. Browsers limit the height of an element, so a long table has a shorter
- * scroller: small movements count pixel by pixel, large ones (the thumb) in proportion.
+ * The scroll position of a virtual table. Browsers limit the height of an element, so a long table
+ * uses a shorter scroller. Small movements then count pixel by pixel, and large ones, such as
+ * dragging the scroll bar, are scaled.
  */
 export class VirtualScroll {
   constructor() {
     this.rows = 0;
     this.rowPx = ROW_HEIGHT;
-    /** Height of the open details, below row `openRow`. */
+    /** The row whose details are expanded, or -1. The details add `openHeight` pixels below it. */
     this.openRow = -1;
     this.openHeight = 0;
     this.heightPx = 0;
-    /** Pixels of the table above what is in view: the truth. */
+    /**
+     * The offset of the viewport in the full table, in pixels. The scroller's position follows it.
+     */
     this.y = 0;
     this.lastTop = 0;
   }
@@ -105,7 +111,7 @@ export class VirtualScroll {
     return Math.max(this.yMax / range, 1);
   }
 
-  /** The scroller's position that belongs to y. */
+  /** The scroller's scrollTop that corresponds to `y`. */
   get top() {
     return this.y / this.#ratio;
   }
@@ -116,7 +122,7 @@ export class VirtualScroll {
   }
 
   /**
-   * The user moved the scroller to `top`.
+   * Updates `y` after the user has scrolled to `top`.
    * @param {number} top
    */
   scrolledTo(top) {
@@ -144,7 +150,7 @@ export class VirtualScroll {
   }
 
   /**
-   * Moves as little as needed to have the row, and its open details, in view.
+   * Scrolls as little as necessary to show the row and its expanded details.
    * @param {number} row
    */
   reveal(row) {

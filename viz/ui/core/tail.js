@@ -1,11 +1,10 @@
-// What the cluster confirmed last, as far as the events say that pass by: the terms of a few
-// entries, when, and which key was written. Of a quiet cluster vizor is asked. The expert's views
-// know more.
+// Tracks the terms of the last committed entries and the last written key, for the links in the
+// home view. This is a small substitute for the Store, which the home view does not load.
 
-/** As many entries as the picture has. */
+/** The number of entries in the log thumbnail. */
 export const COLUMNS = 8;
 const TERMS_MAX = 64;
-/** One answer is as far as vizor looks at once. */
+/** vizor scans a limited range per request. This limits the number of requests of one search. */
 const REQUESTS_MAX = 4;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -13,13 +12,13 @@ const REQUESTS_MAX = 4;
 
 export class LogTail {
   constructor() {
-    /** The term of an entry, by its index. @type {Map<number, number>} */
+    /** The term of each known committed entry, by index. @type {Map<number, number>} */
     this.terms = new Map();
-    /** When an entry was confirmed last, µs; 0: not known. */
+    /** The time of the last commit in µs, or 0 if unknown. */
     this.at = 0;
-    /** The key that was written last, and when. */
+    /** The last written key and the time of that write in µs. */
     this.lastWrite = { key: "", at: 0 };
-    /** Before which event nothing was looked at; 0: nothing is to be looked for. */
+    /** The ordinal before which backfill() searches, or 0 if no search is needed. */
     this.before = 0;
   }
 
@@ -45,7 +44,8 @@ export class LogTail {
   }
 
   /**
-   * Looks for what the stream of a quiet cluster does not bring any more; once.
+   * Fetches the last commits and the last write if the stream has delivered no commit, as in an
+   * idle cluster. Searches at most once per connection.
    * @param {(path: string) => Promise<any>} request
    */
   async backfill(request) {
@@ -59,7 +59,8 @@ export class LogTail {
   }
 
   /**
-   * Along a log terms never fall: what lies between two entries of one term is of it.
+   * Returns an entry's term, or 0 if unknown. Terms never decrease along a log, so an entry between
+   * two entries of one term has that term.
    * @param {number} index
    */
   #termAt(index) {
@@ -70,9 +71,10 @@ export class LogTail {
   }
 
   /**
-   * For each node the terms of its last entries, 0 where it has none.
+   * Returns the terms of the last COLUMNS committed entries on each node, with 0 for missing
+   * entries.
    * @param {ClusterState|null} state
-   * @returns {number[][]} nothing, where a term is not known
+   * @returns {number[][]} Empty if any of the terms is unknown.
    */
   rows(state) {
     const nodes = Object.values(state?.nodes ?? {});
@@ -85,7 +87,7 @@ export class LogTail {
 }
 
 /**
- * The numbers of the newest events of a type that hold a text.
+ * Returns the ordinals of up to `count` of the newest events of `type` that contain `text`.
  * @param {(path: string) => Promise<any>} request
  * @param {string} type
  * @param {string} text

@@ -1,36 +1,40 @@
-// Which term each entry of the common log has, also where no event brought the entries: with trace
-// core nodes tell what they commit, and not what they append. Along a log terms never fall, so all
-// between two entries of one term is of it; and a leader's term begins right after the log that it
-// had when it won.
+// Infers the terms of log entries for which there is no log.append event. With -trace core, nodes
+// report commits but not appends.
+//
+// Two rules apply. Terms never decrease along a log, so all entries between two entries of one term
+// have that term. And a leader's first entry directly follows the log it had when it was elected.
 
 import { asNumber, asString } from "./schema.js";
 
-/** Clusters that were founded anew; of more, the oldest is forgotten. */
+/** The number of runs to keep. Bootstrapping a new cluster starts a new run. */
 const RUNS_MAX = 4;
-/** Of more, the lowest is forgotten. */
+/** The number of terms to keep per run. The lowest term is evicted first. */
 const TERMS_MAX = 1024;
 const HASHES_MAX = 4096;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
-/** @typedef {{first: number, last: number}} Span committed entries that are known to have a term */
+/**
+ * The range of indexes that are known to be committed with one term.
+ * @typedef {{first: number, last: number}} Span
+ */
 /**
  * The index and term of a new leader's last log entry when it was elected.
  * @typedef {{last: number, lastTerm: number}} Election
  */
 
-/** The log of one cluster, from its founding on. */
+/** The known terms of one cluster's log. */
 class RunTerms {
   constructor() {
-    /** @type {Map<number, Span>} by term */
+    /** @type {Map<number, Span>} By term. */
     this.spans = new Map();
-    /** @type {Map<number, Election>} by term */
+    /** @type {Map<number, Election>} By term. */
     this.elections = new Map();
-    /** Indexes of committed entries by their hash, which names the whole log up to there. */
+    /** The indexes of committed entries, by their log hash. */
     this.indexByHash = /** @type {Map<string, number>} */ (new Map());
   }
 
   /**
-   * The entry is committed, so it has this term for ever.
+   * Records that the entry at `index` was committed with `term`.
    * @param {number} term
    * @param {number} index
    */
@@ -48,7 +52,7 @@ class RunTerms {
   }
 
   /**
-   * Of a leader whose own entry was committed, the whole log was.
+   * Once an entry of a leader's term is committed, so is the log it had when it was elected.
    * @param {number} term
    */
   #inferFromElection(term) {
@@ -85,7 +89,7 @@ export class TermIndex {
     return run;
   }
 
-  /** @param {ClusterEvent} event of any time: what it tells holds at all times */
+  /** @param {ClusterEvent} event Events may be applied in any order. */
   apply(event) {
     const d = event.d ?? {};
     switch (event.type) {
@@ -108,7 +112,7 @@ export class TermIndex {
   }
 
   /**
-   * The terms of a node's entries from one index to another, 0 where it is not known.
+   * Returns the terms of a node's entries from `first` to `last` inclusive, with 0 where unknown.
    * @param {import("./model.js").NodeModel} node
    * @param {number} first
    * @param {number} last
@@ -120,10 +124,10 @@ export class TermIndex {
     /** @type {(term: number, from: number, to: number) => void} */
     const fill = (term, from, to) =>
       void found.fill(term, Math.max(from - first, 0), Math.max(to - first + 1, 0));
-    // A node that has just started does not know how much of its log is committed.
+    // A restarted node does not know its commit index yet, but its log hash may identify it.
     const committed = Math.max(node.commit, run.indexByHash.get(node.tip) ?? 0);
     for (const [term, span] of run.spans) fill(term, span.first, Math.min(span.last, committed));
-    // No entry is of a later term than its node: after one of that term all are.
+    // No entry has a higher term than its node, so all entries after one of that term share it.
     const span = run.spans.get(node.term);
     const election = node.role === "leader" ? run.elections.get(node.term) : undefined;
     if (election) fill(node.term, election.last + 1, node.last);
@@ -132,7 +136,10 @@ export class TermIndex {
   }
 }
 
-/** @param {ClusterEvent} event */
+/**
+ * Returns the ID of the run that the event belongs to, or "".
+ * @param {ClusterEvent} event
+ */
 export function runOf({ run }) {
   return typeof run === "string" ? run : "";
 }

@@ -1,4 +1,4 @@
-// Light, dark, or as the system has it: kept by the browser, where it lets us.
+// Selects the light, dark or system theme, and saves the choice in localStorage.
 
 const THEMES = ["auto", "light", "dark"];
 const THEME_KEY = "graftd-theme";
@@ -9,7 +9,7 @@ export function initTheme() {
   try {
     theme = localStorage.getItem(THEME_KEY);
   } catch {
-    // As on the first visit.
+    // Storage is unavailable: use the system theme.
   }
   root.dataset["theme"] = theme ?? "auto";
 }
@@ -24,6 +24,6 @@ export function cycleTheme() {
   try {
     localStorage.setItem(THEME_KEY, next);
   } catch {
-    // A browser that keeps nothing still changes the theme for this page.
+    // Without storage, the theme applies until the page is reloaded.
   }
 }

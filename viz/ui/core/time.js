@@ -1,6 +1,9 @@
-// Times and numbers as people read them.
+// Formats times, durations and numbers, and estimates the server's clock and the event rate.
 
-/** @param {number} value */
+/**
+ * Rounds to an integer and adds thousands separators.
+ * @param {number} value
+ */
 export function formatCount(value) {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, ",");
 }
@@ -8,7 +11,7 @@ export function formatCount(value) {
 /**
  * @param {number} value
  * @param {number} low
- * @param {number} high where it is below `low`, it wins
+ * @param {number} high Takes precedence if it is less than `low`.
  */
 export function clamp(value, low, high) {
   return Math.min(Math.max(value, low), high);
@@ -22,11 +25,13 @@ function padded(value, width) {
   return String(value).padStart(width, "0");
 }
 
-/** 2001: a smaller number counts from the start of something, not from 1970. */
+/**
+ * The start of 2001. Smaller timestamps come from a clock without a date, such as the simulator's.
+ */
 const EPOCH_US = 978_307_200_000_000;
 
 /**
- * "12:03:04.1234" by the reader's clock, or "1.5658" seconds of a clock without a date.
+ * Formats local time as "12:03:04.1234", or a timestamp without a date as seconds: "1.5658".
  * @param {number} us
  */
 export function timeOfDay(us) {
@@ -37,7 +42,7 @@ export function timeOfDay(us) {
 }
 
 /**
- * "12:03:04"
+ * Formats local time as "12:03:04".
  * @param {number} ms
  */
 export function clockTime(ms) {
@@ -47,7 +52,7 @@ export function clockTime(ms) {
 }
 
 /**
- * "12:03:04", and before it the day, if it is another one: "24 Nov, 12:03:04"
+ * Formats local time as "12:03:04", or as "24 Nov, 12:03:04" if the day differs from that of `now`.
  * @param {number} us
  * @param {number} now µs
  */
@@ -58,7 +63,7 @@ export function dayTime(us, now) {
 }
 
 /**
- * "now", "3.2 s", "4 min", "2 h"
+ * Formats an age as "now", "3.2 s", "4 min" or "2 h".
  * @param {number} ms
  */
 export function formatAge(ms) {
@@ -69,12 +74,12 @@ export function formatAge(ms) {
   return `${Math.round(ms / 3_600_000)} h`;
 }
 
-/** Up to how many of a unit it is told in, what one is in µs, and its name. */
+/** For each unit: the limit below which it is used, its length (both in µs), and its name. */
 const UNITS = /** @type {const} */ ([[90e6, 1e6, "s"], [90 * 60e6, 60e6, "minutes"],
   [36 * 3600e6, 3600e6, "hours"], [Infinity, 86400e6, "days"]]);
 
 /**
- * "36 ms", "0.68 s", "9.1 s", "75 s", "10 minutes": as the story says it.
+ * Formats a duration as vizor's timeline does: "36 ms", "0.68 s", "9.1 s", "75 s", "10 minutes".
  * @param {number} us
  */
 export function formatDuration(us) {
@@ -85,8 +90,8 @@ export function formatDuration(us) {
 }
 
 /**
- * What the server's clock says, learnt from what it tells: while a node is up, the newest "last
- * seen" is about now. Without such a hint the two clocks are taken to agree.
+ * Estimates the server's clock. While a node is up, the newest `last_seen` is close to the current
+ * server time. Until then, the browser's clock is assumed to agree.
  */
 export class ServerClock {
   constructor() {
@@ -95,7 +100,7 @@ export class ServerClock {
 
   /**
    * @param {import("./types.js").ClusterState} state
-   * @param {number} now ms, of the page
+   * @param {number} now The browser's time in ms.
    */
   observe(state, now) {
     let newest = 0;
@@ -105,13 +110,16 @@ export class ServerClock {
     if (newest > 0) this.offset = newest - now;
   }
 
-  /** @param {number} now ms, of the page */
+  /**
+   * Returns the server's time in ms.
+   * @param {number} now The browser's time in ms.
+   */
   at(now) {
     return now + this.offset;
   }
 }
 
-/** Events a second over the last two seconds. */
+/** Measures events per second over the last two seconds. */
 export class Rate {
   constructor() {
     /** @type {{at: number, count: number}[]} */
@@ -137,12 +145,13 @@ export class Rate {
   }
 }
 
-/** A time is told when it is known that much better than it is long. */
+/** An elapsed time is shown only if it exceeds its uncertainty by this factor. */
 const PRECISION_FACTOR = 50;
 const SIMULTANEOUS_US = 500;
 
 /**
- * How long after the first row; the time itself, where the clock is too coarse to tell.
+ * Returns the time since the incident's first step, such as "+36 ms". Returns the time of day for
+ * the first step itself, or if the timestamps are too coarse.
  * @param {import("./timeline.js").Step} step
  * @param {import("./timeline.js").Step|undefined} first
  */

@@ -1,41 +1,45 @@
-// What vizor tells in words, and where the reader stands in it: which incident is open, and at
-// which of its rows the cursor is. No sentence about what happened is made here.
+// The state of the home view: the incident timeline as vizor reports it, and the incident and step
+// that the user has selected. vizor writes all descriptions; this module only stores them.
 
 import { LogTail } from "./tail.js";
 
-/** @typedef {string|{t: string, ids?: string[], term?: number, strong?: boolean}} Part */
-/** @typedef {Part[]} Text a sentence or a few */
+/**
+ * A piece of text. `ids` are the events that are evidence for it, and `term` colors it.
+ * @typedef {string|{t: string, ids?: string[], term?: number, strong?: boolean}} Part
+ */
+/** @typedef {Part[]} Text One or more sentences. */
 /** @typedef {{role: string, term?: number, partitioned?: boolean, paused?: boolean}} MemberState */
 /**
- * @typedef {object} Step one station of an incident
+ * @typedef {object} Step One step of an incident.
  * @property {number} at µs
- * @property {number} [to] µs: a clock that tells whole seconds knows a span only
+ * @property {number} [to] The latest possible time in µs, if the log's timestamps are coarse.
  * @property {string} icon
  * @property {string} member
  * @property {Text} text
  * @property {Text} [why]
- * @property {boolean} [likely] `why` fits, and is not proved
- * @property {[string, boolean][]} [votes] who answered `member`, and whether with yes
- * @property {MemberState[]} states from here on, in the order of the members
+ * @property {boolean} [likely] True if `why` is plausible but not proven.
+ * @property {[string, boolean][]} [votes] The nodes that replied to `member`, and whether they
+ *   granted their vote.
+ * @property {MemberState[]} states The state of each member from this step on.
  * @property {Text} [until_next]
- * @property {boolean} [writes_unavailable] from here on no write can be confirmed
+ * @property {boolean} [writes_unavailable] True if no write can commit until the next step.
  */
 /**
  * @typedef {object} Incident
  * @property {string} id
  * @property {number} from µs
- * @property {number|null} to µs; null: it is still going on
+ * @property {number|null} to µs, or null while the incident is ongoing.
  * @property {string} [kind]
- * @property {string} [level] ok, warn or bad
+ * @property {string} [level] "ok", "warn" or "bad".
  * @property {Text} title
  * @property {Text} [impact]
  * @property {Text} [cause]
- * @property {boolean} [likely] of `cause`
+ * @property {boolean} [likely] True if `cause` is plausible but not proven.
  * @property {MemberState[]} before
  * @property {Step[]} steps
  */
 /**
- * @typedef {object} Now
+ * @typedef {object} Now The current health of the cluster.
  * @property {number} at µs
  * @property {string} level
  * @property {Text[]} title
@@ -48,19 +52,19 @@ import { LogTail } from "./tail.js";
 /** @typedef {import("./types.js").Phase} Phase */
 
 /**
- * @typedef {object} Summary what headline and nodes show
- * @property {number} at µs; 0: now
+ * @typedef {object} Summary The contents of the headline and the node badges.
+ * @property {number} at µs, or 0 for the present.
  * @property {string} level
  * @property {Text[]} title
  * @property {Text} facts
- * @property {boolean} likely of the facts
+ * @property {boolean} likely True if `facts` are plausible but not proven.
  * @property {string[]} members
  * @property {MemberState[]} states
  * @property {[string, boolean][]} votes
- * @property {string} member who asked for them
+ * @property {string} member The candidate that requested `votes`.
  */
 
-/** More incidents than these are not kept: the oldest go. */
+/** The number of incidents to keep. The oldest are dropped. */
 export const INCIDENTS_MAX = 200;
 const HEALTHY_ROLES = ["leader", "follower", "learner", "absent"];
 
@@ -72,41 +76,41 @@ export class Timeline {
     this.now = null;
     /** @type {LeaderPeriod[]} */
     this.leaders = [];
-    /** The newest first. @type {Incident[]} */
+    /** Newest first. @type {Incident[]} */
     this.incidents = [];
-    /** The newest first. @type {HealthyPeriod[]} */
+    /** Newest first. @type {HealthyPeriod[]} */
     this.healthy_periods = [];
     /** @type {Phase} */
     this.phase = { name: "connecting", since: 0, retryAt: 0, why: "" };
-    /** What was read instead of a live cluster; empty: it is live. */
+    /** The name of the files that are shown; empty if the data comes from vizor's stream. */
     this.source = "";
     /** The opened log files, if any. @type {import("./log_upload.js").OpenedLogs|null} */
     this.file = null;
-    /** What could not be done, or only in part. */
+    /** An error or warning for the banner. */
     this.notice = "";
-    /** Whether vizor has told the story, and not only this browser's memory. */
+    /** False while the timeline is empty or comes only from the browser's cache. */
     this.received = false;
-    /** Whether vizor has a run that is over. */
+    /** True if vizor serves a finished recording. */
     this.recorded = false;
-    /** Whether this vizor has lessons. */
+    /** True if vizor offers lessons. */
     this.hasLessons = false;
-    /** How far vizor's clock is ahead of this machine's, µs. */
+    /** vizor's clock minus the browser's clock, in µs. */
     this.clockOffset = 0;
     /** @type {ClusterState|null} */
     this.state = null;
     this.tail = new LogTail();
-    /** The incident that the reader opened; empty: the newest. */
+    /** The ID of the incident that the user opened; empty for the default (see `open`). */
     this.selectedId = "";
-    /** The row of it that the cursor is to be at; -1: none. */
+    /** The index of the step that the user or a link selected, or -1. */
     this.requestedStep = -1;
-    /** Whether the cursor goes on by itself. */
+    /** True while the steps are being played back. */
     this.playing = false;
-    /** What an expert's view has at its cursor. @type {Summary|null} */
+    /** The cluster at the cursor of the advanced views. @type {Summary|null} */
     this.cursorSummary = null;
-    /** The record that it is of, if vizor has said so. */
+    /** The ID of vizor's event log; empty if unknown. */
     this.run = "";
     this.onChange = () => {};
-    /** Vizor has another record than before. */
+    /** Called when vizor has started a new event log. */
     this.onLogChange = () => {};
   }
 
@@ -116,7 +120,7 @@ export class Timeline {
     this.onChange();
   }
 
-  /** @param {any} message of vizor */
+  /** @param {any} message A WebSocket message from vizor. */
   receive(message) {
     if (this.source !== "") return;
     if (message.type === "welcome") {
@@ -126,7 +130,7 @@ export class Timeline {
       this.tail.before = Number(message.from ?? 0);
     }
     if (message.type === "story") {
-      // What was only remembered may be of another record.
+      // Cached incidents may belong to a different event log.
       if (!this.received) this.incidents = [];
       this.update(message);
       this.onChange();
@@ -134,8 +138,8 @@ export class Timeline {
   }
 
   /**
-   * Figures come with every event: they are drawn with the next tick. Only the first are drawn at
-   * once, and the first entry that is known.
+   * Updates the cluster state and the log tail. These change with every event, so they are drawn on
+   * the next tick. Only the first state and the first commit trigger an immediate redraw.
    * @param {any} message
    */
   #updateState({ type, checks, state, keyframe, events = [] }) {
@@ -159,7 +163,8 @@ export class Timeline {
   }
 
   /**
-   * The whole story, when it was asked for. News that came meanwhile are newer.
+   * Merges a timeline that was fetched over HTTP. If the stream has meanwhile delivered a newer
+   * update, only the missing incidents are added.
    * @param {Partial<Timeline>} full
    */
   mergeFetched(full) {
@@ -170,8 +175,8 @@ export class Timeline {
   }
 
   /**
-   * Takes what has changed: a field replaces the one before, incidents are merged.
-   * @param {Partial<Timeline> & {gone?: string[]}} news gone: incidents that are told no more
+   * Applies a delta. Incidents are merged by ID; any other field that is present is replaced.
+   * @param {Partial<Timeline> & {gone?: string[]}} delta `gone` lists the IDs of removed incidents.
    */
   update({ members, now, leaders, healthy_periods, incidents, gone = [] }) {
     this.received = true;
@@ -192,7 +197,7 @@ export class Timeline {
   }
 
   /**
-   * The whole story instead of the one before.
+   * Replaces the entire timeline. `source` names the files that it was read from.
    * @param {Partial<Timeline>} full
    * @param {string} [source]
    */
@@ -203,20 +208,22 @@ export class Timeline {
     this.onChange();
   }
 
-  /** Whether it goes on. */
+  /** True unless the timeline comes from files or a finished recording. */
   get live() {
     return this.source === "" && !this.recorded;
   }
 
-  /** What vizor's clock says, µs; it stands still when the story is over. */
+  /** vizor's current time in µs, or the end of the timeline if it is not live. */
   get clock() {
     const last = this.now?.at ?? this.incidents[0]?.from ?? 0;
     return this.live ? Date.now() * 1000 + this.clockOffset : last;
   }
 
-  // ---- where the reader stands ----
+  // ---- selection ----
 
-  /** The incident that is shown whole: a broken rule stays open. */
+  /**
+   * The expanded incident: the selected one, else an ongoing invariant violation, else the newest.
+   */
   get open() {
     const { incidents, selectedId } = this;
     return incidents.find(({ id }) => id === selectedId) ??
@@ -224,13 +231,14 @@ export class Timeline {
       incidents[0];
   }
 
-  /** The row at the cursor, of the open incident; -1: the cursor is at the end. */
+  /** The index of the selected step of the open incident, or -1 if the present is shown. */
   get stepIndex() {
     const { open, selectedId, requestedStep } = this;
     return open?.id === selectedId && requestedStep < open.steps.length ? requestedStep : -1;
   }
 
   /**
+   * Opens an incident and optionally selects a step. The incident need not have been received yet.
    * @param {string} id
    * @param {number} [stepIndex]
    */
@@ -239,13 +247,13 @@ export class Timeline {
     this.onChange();
   }
 
-  /** To the end of the story. */
+  /** Deselects the step and returns to the present. An older incident stays open. */
   follow() {
     this.select(this.open === this.incidents[0] ? "" : this.selectedId);
   }
 
   /**
-   * An expert's view has moved its cursor, or has come to the end.
+   * Makes the headline follow the cursor of the advanced views.
    * @param {Summary|null} cursorSummary
    */
   setCursorSummary(cursorSummary) {
@@ -254,7 +262,10 @@ export class Timeline {
     this.onChange();
   }
 
-  /** The expert's views are left: the cursor goes to the row that was in force. */
+  /**
+   * Selects the step that was current at the cursor of the advanced views, when the user leaves
+   * them.
+   */
   adoptCursor() {
     const { cursorSummary } = this;
     if (!cursorSummary) return;
@@ -264,7 +275,7 @@ export class Timeline {
   }
 
   /**
-   * To the next row, or the one before; within the open incident.
+   * Selects the next or previous step of the open incident. Returns false if there is none.
    * @param {1|-1} direction
    */
   moveStep(direction) {
@@ -277,8 +288,8 @@ export class Timeline {
   }
 
   /**
-   * To a newer incident, or an older one.
-   * @param {1|-1} direction 1: an older one
+   * Opens the adjacent incident. Returns false if there is none.
+   * @param {1|-1} direction 1 for older, -1 for newer.
    */
   moveIncident(direction) {
     const { open, incidents } = this;
@@ -288,7 +299,7 @@ export class Timeline {
   }
 
   /**
-   * To the last thing that had happened at that time.
+   * Selects the last step at or before a time, or the very first step if there is none.
    * @param {number} at µs
    */
   seek(at) {
@@ -296,9 +307,12 @@ export class Timeline {
     if (incident) this.select(incident.id, Math.max(stepIndexAt(incident, at), 0));
   }
 
-  // ---- what headline and nodes show ----
+  // ---- headline and node badges ----
 
-  /** @returns {Summary|null} null: nothing is known */
+  /**
+   * The cluster at the selected step, at the cursor of the advanced views, or at present.
+   * @returns {Summary|null} Null if nothing is known.
+   */
   get summary() {
     const { now, members, cursorSummary } = this;
     const open = cursorSummary ? this.#incidentAt(cursorSummary.at) : this.open;
@@ -312,7 +326,7 @@ export class Timeline {
   }
 
   /**
-   * The incident that was going on.
+   * Returns the incident that was in progress at a time, if any.
    * @param {number} at µs
    */
   #incidentAt(at) {
@@ -321,7 +335,7 @@ export class Timeline {
 }
 
 /**
- * What is empty may be left out on the way here.
+ * Fills in the empty fields that vizor omits.
  * @param {Incident} incident
  * @returns {Incident}
  */
@@ -331,7 +345,7 @@ function withDefaults({ to = null, title = [], before = [], steps = [], ...rest 
 }
 
 /**
- * The last row before a moment; -1: none.
+ * Returns the index of the last step at or before a time, or -1.
  * @param {Incident} incident
  * @param {number} at µs
  */

@@ -1,30 +1,29 @@
-// All entries that any node's log ever had, as a tree: the hash of an entry covers everything
-// before it, so it names a whole log. A node's log is one hash, and two logs share what they
-// agree on. From the tree follow where logs parted, and which keys and values a log leaves
-// (values.js).
+// Stores the log entries of all nodes as a tree. An entry's log hash covers all entries before it,
+// so one hash identifies a node's whole log, and logs share their common prefix. The tree shows
+// where logs diverged, and values.js derives the keys and values from it.
 
 import { LeaseWatchState } from "./lease_watch_state.js";
 import { asNumber, asString } from "./schema.js";
 import { TermIndex } from "./terms.js";
 
-/** At this many, the oldest entries are forgotten. */
+/** The number of entries to keep. The oldest are evicted. */
 const ENTRIES_MAX = 50_000;
 const BRANCHES_MAX = 40;
 
 /**
  * @typedef {object} Entry
- * @property {number} i index
- * @property {number} t term
- * @property {string} h the hash of this entry and all before it
- * @property {string} prev the hash of the entry before it
+ * @property {number} i The index.
+ * @property {number} t The term.
+ * @property {string} h The log hash up to and including this entry.
+ * @property {string} prev The log hash of the preceding entry.
  * @property {string} op
- * @property {string} key of its first pair
- * @property {string} val as much as the event brought
+ * @property {string} key The first key that the entry writes.
+ * @property {string} val The value, possibly truncated; `vlen` is its full length.
  * @property {number} vlen
- * @property {number} n the event that brought it first
- * @property {number} at µs, of that event
- * @property {number} [rev] the store's revision behind it
- * @property {Record<string, any>} [txnResult] what came of a transaction
+ * @property {number} n The ordinal of the first event that reported the entry.
+ * @property {number} at The time of that event in µs.
+ * @property {number} [rev] The store's revision after the entry was applied.
+ * @property {Record<string, any>} [txnResult] The fields of the entry's txn.apply event.
  */
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -34,7 +33,7 @@ export class EntryTree {
   constructor() {
     /** @type {Map<string, Entry>} */
     this.entries = new Map();
-    /** Grows with every change. */
+    /** Incremented when an entry or a transaction result is added. */
     this.version = 0;
     this.terms = new TermIndex();
     this.leaseWatch = new LeaseWatchState();
@@ -92,8 +91,8 @@ export class EntryTree {
   }
 
   /**
-   * The entries of the log that ends in `tip`, from index `from` to `to`, by index. What was not
-   * seen is missing.
+   * Returns the entries with indexes `from` to `to`, inclusive, of the log whose hash is `tip`. The
+   * map is keyed by index, newest first, and ends at the first unknown entry.
    * @param {string} tip
    * @param {number} from
    * @param {number} to
@@ -104,7 +103,7 @@ export class EntryTree {
     let entry = this.entries.get(tip);
     while (entry && entry.i >= from) {
       if (entry.i <= to) found.set(entry.i, entry);
-      // A stranger's hashes may form a ring: an index must fall.
+      // Untrusted hashes could form a cycle, so require a decreasing index.
       const before = this.entries.get(entry.prev);
       entry = before && before.i < entry.i ? before : undefined;
     }
@@ -112,22 +111,22 @@ export class EntryTree {
   }
 }
 
-// ---- where logs parted ----
+// ---- diverged logs ----
 
 /**
  * @typedef {object} Branch
- * @property {number} after index of the last entry that it shares with the trunk
- * @property {Entry[]} entries by index
- * @property {string[]} nodes whose logs end on it at the cursor
- * @property {boolean} lost the trunk has other entries there: these can never be committed
+ * @property {number} after The index of the entry that precedes the branch.
+ * @property {Entry[]} entries In index order.
+ * @property {string[]} nodes The nodes whose logs end on this branch.
+ * @property {boolean} lost True if other entries were committed at these indexes.
  */
 
 /** @typedef {{trunk: Entry[], branches: Branch[], logEnds: Map<number, string[]>}} Forks */
 
 /**
- * The committed entries are the trunk, every other end of a log is a branch.
+ * Splits the tree into the trunk of committed entries and the branches of uncommitted ones.
  * @param {ClusterModel} model
- * @param {number} end entries that came later are left out
+ * @param {number} end Entries first reported at or after this ordinal are ignored.
  * @returns {Forks}
  */
 export function findForks(model, end) {
@@ -165,7 +164,7 @@ export function findForks(model, end) {
 }
 
 /**
- * Which nodes' logs end on the trunk, by index.
+ * Returns the nodes whose logs end on the trunk, by the index of their last entry.
  * @param {ClusterModel} model
  * @param {Set<string>} trunkHashes
  * @param {Entry[]} trunk

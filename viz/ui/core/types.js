@@ -1,33 +1,33 @@
-// The shapes that travel between vizor and the page, for the type checker and for readers.
+// The types of the data that vizor sends, and a few others that several modules share.
 
 /**
  * @typedef {object} NodeState
- * @property {string} role follower, pre-candidate, candidate, leader, learner or unknown
+ * @property {string} role follower, pre-candidate, candidate, leader, learner or unknown.
  * @property {number} term
  * @property {number} commit
  * @property {number} applied
  * @property {number} last
- * @property {string|null} [leader] whom the node believes to lead
+ * @property {string|null} [leader] The leader according to this node.
  * @property {string|null} [vote]
- * @property {string} alive up, silent or stopped
- * @property {number} [inc]
- * @property {boolean} [inferred] read from free text, not told by the node's own events
- * @property {number} [last_seen] µs, the server's clock
+ * @property {string} alive "up", "silent" or "stopped".
+ * @property {number} [inc] The incarnation.
+ * @property {boolean} [inferred] True if the state was derived from plain-text logs.
+ * @property {number} [last_seen] µs on the server's clock.
  */
 
 /** @typedef {{id: string, kind: string, nodes?: string[], text?: string}} Fault */
 /** @typedef {{rule: string, text: string, n?: number}} Violation */
-/** @typedef {{level: string, text: string}} Verdict */
+/** @typedef {{level: string, text: string}} Verdict A one-line health summary. */
 
 /**
- * @typedef {object} Check one property of Raft, as vizor's checker sees it
+ * @typedef {object} Check The result of vizor's check of one Raft invariant.
  * @property {string} name
  * @property {string} title
- * @property {string} verdict holds, violated or unknown
- * @property {number} count how often it was looked at
- * @property {number} [upto] the log index up to which it was
- * @property {string} [missing] which evidence is missing
- * @property {string[]} [evidence] ids of events
+ * @property {string} verdict "holds", "violated" or "unknown".
+ * @property {number} count The number of times that the invariant was checked.
+ * @property {number} [upto] The ordinal up to which it was checked.
+ * @property {string} [missing] The evidence that the checker lacks.
+ * @property {string[]} [evidence] Event IDs.
  */
 
 /**
@@ -45,37 +45,40 @@
 
 /**
  * @typedef {object} ClusterEvent
- * @property {number} n ordinal: dense, in the order of vizor's record
+ * @property {number} n The ordinal: the event's position in vizor's event log.
  * @property {number} at µs
  * @property {string} node
- * @property {string} [run] the cluster, from its founding on
- * @property {number} [inc]
- * @property {number} [seq]
+ * @property {string} [run] Identifies the cluster; changes when a new one is bootstrapped.
+ * @property {number} [inc] The node's incarnation.
+ * @property {number} [seq] The sequence number within the incarnation.
  * @property {string} type
  * @property {number} [term]
- * @property {string|number} [cause]
- * @property {string} [mod]
- * @property {string} [loc]
- * @property {string} [lvl]
- * @property {string} [text] one English sentence
- * @property {boolean} [late] arrived after its place had been shown
- * @property {Record<string, unknown>} [inferred] what vizor read of the node out of a log line
- * @property {Record<string, any>} [d]
+ * @property {string|number} [cause] The ID or sequence number of the causing event.
+ * @property {string} [mod] The module that emitted the event.
+ * @property {string} [loc] The source location.
+ * @property {string} [lvl] The log level.
+ * @property {string} [text] A one-sentence description.
+ * @property {boolean} [late] True if it arrived after later events had been sent to the UI.
+ * @property {Record<string, unknown>} [inferred] Node state that vizor derived from a log line.
+ * @property {Record<string, any>} [d] The fields that are specific to the type.
  */
 
-/** @typedef {{from: number, to: number, counts: Record<string, number>}} Fold */
+/**
+ * The ordinals in [from, to), which are not loaded, and their counts by event type if known.
+ * @typedef {{from: number, to: number, counts: Record<string, number>}} Fold
+ */
 
 /**
- * @typedef {object} Phase the connection, as the page shows it
+ * @typedef {object} Phase The state of the connection to vizor.
  * @property {'connecting'|'live'|'lost'|'refused'|'file'} name
  * @property {number} since ms
- * @property {number} retryAt ms, 0 when no attempt is planned
+ * @property {number} retryAt ms, or 0 if no retry is scheduled.
  * @property {string} why
  */
 
 /**
- * @typedef {object} Pause
- * @property {number} n the first ordinal that is not shown
+ * @typedef {object} Pause The point at which the user froze the views.
+ * @property {number} n The first ordinal that is not shown.
  * @property {number} at ms
  * @property {ClusterState|null} state
  */

@@ -1,4 +1,5 @@
-// The part of the state that a link carries: #at=node0/1/163&view=time&f=FILTER&z=LOOK
+// Converts the state of the advanced views to and from a URL fragment, such as
+// #at=node0/1/163&view=time&f=FILTER&z=VIEW_STATE.
 
 import { DEFAULT_FILTER } from "./filter.js";
 import { VIEWS } from "./view_registry.js";
@@ -7,14 +8,15 @@ import { VIEWS } from "./view_registry.js";
  * @typedef {object} Link
  * @property {string} filter
  * @property {string} view
- * @property {"nodes"|"flat"} mode of the table of events
- * @property {string} at the id of the event at the cursor; empty for the end
- * @property {number} ordinal the ordinal that it had: where to look first; -1 if it is not told
- * @property {number[]} viewState where the views stand around the moment; empty if it is not told
- * @property {string} key whose values are shown
+ * @property {"nodes"|"flat"} mode The layout of the events table.
+ * @property {string} at The ID of the selected event; empty to follow the latest event.
+ * @property {number} ordinal A hint for finding that event, or -1.
+ * @property {number[]} viewState Scroll and zoom positions (views/view_state.js).
+ * @property {string} key The key whose history is shown.
  */
 
 /**
+ * Parses a URL fragment. Missing or invalid fields get their defaults.
  * @param {string} hash
  * @returns {Link}
  */
@@ -36,7 +38,7 @@ export function readHash(hash) {
 
 /**
  * @param {Link} link
- * @returns {string} never empty: that is the story
+ * @returns {string} Never empty, because an empty fragment selects the home view.
  */
 export function writeHash(link) {
   const fields = new URLSearchParams();

@@ -1,27 +1,27 @@
-// What a log leaves in the store, as far as the events of its entries tell: keys and their values,
-// what they are tied to, and who holds which lock.
+// Derives the contents of the key-value store from the log entries that events have reported:
+// values, key histories, leases and locks. The result is partial if entries are unknown.
 
 import { asNumber, asString } from "./schema.js";
 
-/** Entries of a log that are looked at. */
+/** The maximum number of log entries to scan. */
 const SCAN_MAX = 5000;
 
 /** @typedef {import("./model.js").ClusterModel} ClusterModel */
 /** @typedef {import("./tree.js").Entry} Entry */
 /**
- * @typedef {object} Write what an entry made of a key
+ * @typedef {object} Write The effect of an entry on one key.
  * @property {Entry} entry
  * @property {string} key
- * @property {string} val as much as the event brought
+ * @property {string} val The value, possibly truncated; `vlen` is its full length.
  * @property {number} vlen
- * @property {number} lease to which the key is tied; 0: none
+ * @property {number} lease The ID of the lease that the key is attached to, or 0.
  * @property {boolean} deleted
  */
 /**
  * @typedef {object} Lease
  * @property {number} id
- * @property {number} ttlUs how long it lasts without a sign of life
- * @property {Entry} entry that granted it
+ * @property {number} ttlUs
+ * @property {Entry} entry The entry that granted the lease.
  * @property {Write[]} keys
  */
 
@@ -41,7 +41,7 @@ function writesOf(entry) {
 }
 
 /**
- * Entries up to the last one that is applied, from the newest to the oldest.
+ * Returns the entries up to index `last` of the log whose hash is `tip`, newest first.
  * @param {ClusterModel} model
  * @param {string} tip
  * @param {number} last
@@ -51,9 +51,9 @@ function appliedEntries(model, tip, last) {
 }
 
 /**
- * What each node has at the cursor: key -> what was made of it last.
+ * Returns the last applied write to each key on each node.
  * @param {ClusterModel} model
- * @returns {Map<string, Map<string, Write>>} by node
+ * @returns {Map<string, Map<string, Write>>} By node name, then by key.
  */
 export function valuesOf(model) {
   /** @type {Map<string, Map<string, Write>>} */
@@ -66,7 +66,7 @@ export function valuesOf(model) {
     if (!values) {
       values = new Map();
       for (const write of appliedEntries(model, node.tip, node.applied).flatMap(writesOf)) {
-        // From the newest to the oldest: the first one that names a key is the one that counts.
+        // The entries are newest first, so the first write to a key is the current one.
         if (!values.has(write.key)) values.set(write.key, write);
       }
       shared.set(key, values);
@@ -77,7 +77,7 @@ export function valuesOf(model) {
 }
 
 /**
- * The node that has applied most.
+ * Returns the name and model of the node with the highest applied index.
  * @param {ClusterModel} model
  */
 function mostAppliedNode(model) {
@@ -85,7 +85,7 @@ function mostAppliedNode(model) {
 }
 
 /**
- * All that was made of a key, the newest first.
+ * Returns the known writes to a key, newest first.
  * @param {ClusterModel} model
  * @param {string} key
  */
@@ -96,7 +96,7 @@ export function historyOf(model, key) {
 }
 
 /**
- * Those that have not ended, the oldest first.
+ * Returns the active leases with their attached keys, oldest first.
  * @param {ClusterModel} model
  * @param {Map<string, Map<string, Write>>} values
  * @returns {Lease[]}
@@ -121,10 +121,10 @@ export function leasesOf(model, values) {
 }
 
 /**
- * `graftd client lock` and `elect` write "name/<a number>" with a lease of its own: the first one
- * that is there has the name, the others wait.
+ * Returns the lock that a key belongs to. `graftd client lock` and `elect` write the key
+ * "name/NUMBER" with a lease. The oldest such key holds the lock and the others wait.
  * @param {string} key
- * @returns {string} the name; empty for other keys
+ * @returns {string} The lock's name, or "" if the key does not have that form.
  */
 export function lockName(key) {
   return /^(.+)\/\d{6,20}$/s.exec(key)?.[1] ?? "";
@@ -132,7 +132,7 @@ export function lockName(key) {
 
 /**
  * @param {Lease[]} leases
- * @returns {Set<Write>} the keys that hold a lock
+ * @returns {Set<Write>} The key that holds each lock.
  */
 export function lockHolders(leases) {
   /** @type {Map<string, Write>} */
@@ -152,20 +152,20 @@ export function valueText(write) {
   return write.val.length < write.vlen ? `${write.val}… (${write.vlen} bytes)` : write.val;
 }
 
-// ---- as a tree ----
+// ---- keys as a tree ----
 
 /**
- * @typedef {object} KeyTreeRow a key, or what several keys begin with
- * @property {string} path all of it
- * @property {string} name what it adds to the branch above it
+ * @typedef {object} KeyTreeRow A key, or a prefix that several keys share.
+ * @property {string} path The full key or prefix.
+ * @property {string} name The part of `path` after the parent's prefix.
  * @property {number} depth
- * @property {number} keys how many begin with it; 0: it is a key
+ * @property {number} keys The number of keys with this prefix; 0 if the row is a key.
  */
 
 /**
- * Keys by what stands before each '/', where at least two share it.
- * @param {string[]} keys in their order
- * @param {Set<string>} collapsed branches whose keys are left out
+ * Returns the rows of a tree that groups keys by shared prefixes ending in "/".
+ * @param {string[]} keys In sorted order.
+ * @param {Set<string>} collapsed The prefixes whose descendants are omitted.
  * @returns {KeyTreeRow[]}
  */
 export function keyTree(keys, collapsed) {
@@ -180,7 +180,7 @@ export function keyTree(keys, collapsed) {
   let open = [];
   for (const key of keys) {
     const paths = prefixesOf(key).filter((path, i, all) => {
-      // A branch that has one branch only, and no key, is told with that.
+      // A prefix whose only child is another prefix is merged with that child.
       const [count = 0, next = 0] = [counts.get(path), counts.get(all[i + 1] ?? "")];
       return count > 1 && next < count;
     });
@@ -200,7 +200,7 @@ export function keyTree(keys, collapsed) {
 }
 
 /**
- * "a/b/c" -> "a/", "a/b/"
+ * Returns the prefixes that end in "/": "a/b/c" gives "a/" and "a/b/".
  * @param {string} key
  */
 function prefixesOf(key) {

@@ -1,6 +1,6 @@
-// The page has two levels: the story, and the expert's views. The address says which is in front.
+// Lists the advanced views, and decides whether a URL selects one of them or the home view.
 
-/** What each is called, in the order of their keys: the first nine have 1 to 9, the last one 0. */
+/** The view titles in shortcut order: the first nine have the keys 1 to 9, and the last has 0. */
 export const VIEW_TITLES = Object.freeze({ overview: "Overview", events: "Events",
   time: "Space–time", forks: "Log forks", kv: "Keys", checks: "Checks", metrics: "Metrics",
   compare: "Compare", log: "Log", faults: "Faults", ring: "Ring" });
@@ -13,7 +13,7 @@ export function titleOf(view) {
 }
 
 /**
- * Whether an address opens one of the expert's views.
+ * Returns true if the URL fragment selects an advanced view.
  * @param {string} hash
  */
 export function isAdvanced(hash) {

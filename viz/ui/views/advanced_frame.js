@@ -1,9 +1,9 @@
-// The frame of the second level: what is around the expert's views.
+// Builds the layout around the advanced views: the tab bar, the toolbar and the views' elements.
 
 import { el, icon } from "../core/dom.js";
 import { titleOf, VIEWS } from "../core/view_registry.js";
 
-/** Those that the story leads to have a tab each, the others are in a menu. */
+/** The views that have a tab. The others are in the "More" menu. */
 export const TABS = ["overview", "log", "events", "ring", "kv", "checks"];
 
 /**
@@ -15,7 +15,7 @@ function shortcutButton(id, key, text) {
   return el("button", { id, "aria-keyshortcuts": key, title: key }, text);
 }
 
-/** What the table of events shows, and how. */
+/** Returns the filter, search and layout controls of the events table. */
 function toolbar() {
   const filter = el("input", { id: "filter", type: "text", "aria-label": "filter",
     "aria-describedby": "filter-error", "aria-keyshortcuts": "/",
@@ -39,7 +39,7 @@ function views(...names) {
 }
 
 /**
- * The last of them has the key 0, the one before it none.
+ * Returns the button for a view. The first nine views have the keys 1 to 9, and the last has 0.
  * @param {string} view
  */
 function tab(view) {
@@ -49,11 +49,11 @@ function tab(view) {
     titleOf(view));
 }
 
-/** The way back, the views, and what is done with all of them. */
+/** Returns the bar with the link to the home view, the tabs and the global buttons. */
 function tabBar() {
   const back = el("a", { class: "back" }, icon("ArrowLeft"), "Story");
   back.href = "#story";
-  // Where there is no room for tabs, the menu has all views, and what else there was no room for.
+  // In a narrow window the menu replaces the tabs and buttons, so it contains all of them.
   const all = VIEWS.map((view) => {
     const item = tab(view);
     item.classList.toggle("tabbed", TABS.includes(view));
@@ -70,7 +70,7 @@ function tabBar() {
       shortcutButton("link", "y", "Copy link"), shortcutButton("export", "x", "Export")));
 }
 
-/** From top to bottom. Each view fills its own element. */
+/** Returns the root element of the advanced views. Each view fills in its own custom element. */
 export function createFrame() {
   return el("div", { class: "expert" }, tabBar(), ...views("verdict"),
     el("ul", { id: "violations", hidden: true, "aria-label": "invariant violations" }),

@@ -1,7 +1,7 @@
-// What the page may do to the cluster, where vizor was started with -allow-chaos. Each is a line of
-// `graftd chaos` or `graftd client`, which vizor carries out and this view shows.
+// Controls for injecting faults and writing keys, shown if vizor runs with -allow-chaos. vizor
+// executes each action as a `graftd chaos` or `graftd client` command and returns the output.
 
-import { el, delegateClick, setText } from "../core/dom.js";
+import { delegateClick, el, setText } from "../core/dom.js";
 import { nodeNames } from "../core/roles.js";
 import { sanitize, sanitizeBlock } from "../core/sanitize.js";
 
@@ -60,7 +60,7 @@ export class ChaosView extends HTMLElement {
   /** @param {string} action */
   async #sendCommand(action) {
     setText(this.output, "…");
-    const command = { action: action, node: this.node.value, peer: this.peer.value,
+    const command = { action, node: this.node.value, peer: this.peer.value,
       time: this.time.value, key: this.name.value, value: this.value.value };
     let text;
     try {

@@ -1,4 +1,5 @@
-// The nodes: a ring for the eye, a table for the figures, and what was wrong with the input.
+// The cluster view: a ring diagram of the nodes and their messages, a table of their state, and
+// vizor's input counters.
 
 import { bdi, el, icon, iconPath, scrollBox, setAttribute, setText, svg } from "../core/dom.js";
 import { messagesInFlight } from "../core/in_flight.js";
@@ -11,7 +12,7 @@ export const NODES_SHOWN = 16;
 const FLIGHTS_SHOWN = 40;
 const COLUMNS = ["node", "role", "term", "commit", "applied", "last", "seen"];
 const RING = { width: 400, x: 200, y: 144, radius: 88 };
-/** Names stand outside: below the lowest node there is room for two lines. */
+/** The space below the lowest node, for its two-line label. */
 const BELOW_PX = 37;
 
 /** @typedef {import("../core/store.js").Store} Store */
@@ -87,7 +88,7 @@ export class ClusterView extends HTMLElement {
   }
 
   /**
-   * From the leader to each node that hears it.
+   * Draws a line from the leader to each running node that follows it.
    * @param {import("../core/types.js").ClusterState|null} state
    * @param {string[]} names
    */
@@ -106,7 +107,10 @@ export class ClusterView extends HTMLElement {
     }));
   }
 
-  /** @param {Store} store */
+  /**
+   * Draws a dashed line for each link that a fault affects.
+   * @param {Store} store
+   */
   #drawLinks(store) {
     const links = store.model.faultyLinks().slice(0, 120);
     const key = JSON.stringify([this.key, links.map(([a, b, fault]) => [a, b, fault.id])]);
@@ -121,14 +125,15 @@ export class ClusterView extends HTMLElement {
   }
 
   /**
-   * Messages under way at the cursor: filled asks, hollow answers, a cross is lost.
+   * Draws the messages in flight: requests are filled, replies are hollow, and drops are crosses.
    * @param {Store} store
    */
   #drawFlights(store) {
     const marks = messagesInFlight(store).slice(0, FLIGHTS_SHOWN).flatMap((flight) => {
       const [a, b] = [this.nodes.get(flight.from)?.ringNode, this.nodes.get(flight.to)?.ringNode];
       if (!a || !b) return [];
-      // From edge to edge, a little to the right of the line: the two directions do not cover.
+      // Messages travel from edge to edge, offset to the right so that opposite directions do not
+      // overlap.
       const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
       const [ux, uy] = [(b.x - a.x) / length, (b.y - a.y) / length];
       const distance = a.size + flight.progress * Math.max(length - a.size - b.size, 0);
@@ -147,7 +152,10 @@ export class ClusterView extends HTMLElement {
     if (changed) this.flights.replaceChildren(...marks);
   }
 
-  /** @param {string[]} names */
+  /**
+   * Recreates the ring and the table rows if the set of nodes has changed.
+   * @param {string[]} names
+   */
   #layOut(names) {
     const key = JSON.stringify(names);
     if (key === this.key) return;
@@ -183,14 +191,11 @@ export class ClusterView extends HTMLElement {
   }
 }
 
-/**
- * One node of the ring. Colour and number are the term; shape and word are the role; the name and
- * the place are the node.
- */
+/** A node in the ring. Its color and number show the term; its outline and label show the role. */
 class RingNode {
   /**
    * @param {string} name
-   * @param {number} at its place in the ring
+   * @param {number} at The node's position in the ring.
    * @param {number} count
    */
   constructor(name, at, count) {
@@ -221,8 +226,8 @@ class RingNode {
   /**
    * @param {NodeState} node
    * @param {import("../core/model.js").NodeModel|undefined} model
-   * @param {number} at µs, the cursor
-   * @param {number} quorum votes of a quorum
+   * @param {number} at The time at the cursor in µs.
+   * @param {number} quorum The number of votes needed to win.
    */
   draw(node, model, at, quorum) {
     this.#drawTimer(node, model, at);
@@ -246,7 +251,7 @@ class RingNode {
   }
 
   /**
-   * What is left of the time after which it would ask for votes.
+   * Draws the remaining election timeout as an arc.
    * @param {NodeState} node
    * @param {import("../core/model.js").NodeModel|undefined} model
    * @param {number} at
@@ -273,7 +278,7 @@ function sizeFor(count) {
   return count <= 9 ? 19 : 13;
 }
 
-/** The same node in the table. */
+/** A node's row in the table. */
 class TableRow {
   /** @param {string} name */
   constructor(name) {
@@ -287,7 +292,7 @@ class TableRow {
 
   /**
    * @param {NodeState} node
-   * @param {number} now µs of the server
+   * @param {number} now The server's time in ms.
    */
   draw(node, now) {
     const seen = node.last_seen ? formatAge(now - node.last_seen / 1000) : "–";

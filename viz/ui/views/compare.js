@@ -1,4 +1,4 @@
-// This run beside another one, as vizor tells it.
+// Shows vizor's comparison of this recording with another one.
 
 import { bdi, el, muted, panelHead, scrollBox, setText } from "../core/dom.js";
 import { fetchJson } from "../core/payloads.js";
@@ -26,7 +26,7 @@ export class CompareView extends HTMLElement {
       ({ message }) => setText(this.summary, message));
   }
 
-  /** @param {{names: string[], rows: Row[]}} told */
+  /** @param {{names: string[], rows: Row[]}} result */
   #show({ names, rows }) {
     setText(this.summary, names.join(" · "));
     this.table.replaceChildren(...rows.map(({ what, one, other, id, same }) =>

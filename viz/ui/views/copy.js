@@ -1,10 +1,11 @@
-// To the clipboard, and a word on the button that it is done.
+// Copies text to the clipboard.
 
 import { el } from "../core/dom.js";
 
 const FEEDBACK_MS = 1500;
 
 /**
+ * Copies the text and briefly shows the outcome on `button`, if there is one.
  * @param {string} text
  * @param {HTMLElement|null} button
  */
@@ -31,7 +32,7 @@ async function writeClipboard(text) {
 }
 
 /**
- * A page that was not loaded over HTTPS has no clipboard, but may still copy a selection.
+ * Copies through a temporary selection. The Clipboard API is unavailable on insecure origins.
  * @param {string} text
  */
 function copyViaSelection(text) {

@@ -1,5 +1,5 @@
-// The moment at the cursor of the expert's views, for headline and nodes. The story has better
-// words for it, where something happened.
+// Summarizes the cluster at the cursor of the advanced views, for the headline and the node badges.
+// During an incident, the Timeline uses the incident's description instead.
 
 import { nodeNames } from "../core/roles.js";
 
@@ -23,6 +23,7 @@ function membersOf(state) {
 }
 
 /**
+ * Returns the summary at the cursor, or null if no node is known.
  * @param {Store} store
  * @returns {import("../core/timeline.js").Summary|null}
  */

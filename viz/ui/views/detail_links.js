@@ -1,4 +1,4 @@
-// The ways to the expert's views, each with its answer in one line.
+// The home view's links to the advanced views, each with a one-line caption.
 
 import { el, icon, setAttribute, setText, svg } from "../core/dom.js";
 import { termColor } from "../core/roles.js";
@@ -13,7 +13,7 @@ import { viewLink } from "./rich_text.js";
 const ROWS = [["log", "Log"], ["events", "Events"], ["ring", "Ring"], ["kv", "Keys"],
   ["checks", "Checks"]];
 
-/** Logs for people tell who led, and not what was stored. */
+/** Plain-text logs show who was the leader, but not what was stored. */
 const ABSENT = "not in these logs";
 const ROWS_SHOWN = 5;
 const KEY_MAX = 24;
@@ -22,7 +22,10 @@ const BINS = 12;
 const SPARK_PX = 24;
 const COUNT_EVERY_MS = 60_000;
 
-/** @param {Check[]} checks */
+/**
+ * Returns the caption, the icon name and the level for the link to the checks.
+ * @param {Check[]} checks
+ */
 function summarizeChecks(checks) {
   const count = (/** @type {string} */ expected) =>
     checks.filter(({ verdict }) => verdict === expected).length;
@@ -39,9 +42,9 @@ async function fetchJson(path) {
 }
 
 /**
- * What there is to see, in one line each.
+ * Returns the caption of each link, by view.
  * @param {Timeline} story
- * @param {number} count of events, or of lines
+ * @param {number} count The number of events, or of log lines if files are shown.
  * @returns {Record<string, string>}
  */
 function captions({ file, tail, clock, live }, count) {
@@ -61,7 +64,7 @@ function captions({ file, tail, clock, live }, count) {
 }
 
 /**
- * How many events there were, from the first to the last: as high as a letter.
+ * Returns a small bar chart of event counts over time.
  * @param {number[]} counts
  */
 function sparkline(counts) {
@@ -75,7 +78,7 @@ function sparkline(counts) {
 }
 
 /**
- * What the nodes stored last: a square is an entry, its colour the term.
+ * Returns a grid of the nodes' last log entries, one square per entry, colored by term.
  * @param {number[][]} rows
  */
 function logThumbnail(rows) {
@@ -92,7 +95,7 @@ export class DetailLinksView extends HTMLElement {
     super();
     this.countedAt = -COUNT_EVERY_MS;
     this.tailKey = "[]";
-    /** What vizor says of the files that were read. */
+    /** vizor's report on the opened files. */
     this.report = el("div", { class: "was-read" });
     this.key = "";
     this.rows = ROWS.map(([view = "", title]) => {
@@ -118,21 +121,21 @@ export class DetailLinksView extends HTMLElement {
   }
 
   /**
-   * Asks vizor now and then, while somebody looks. The ways are shown also without answers.
+   * Fetches the data for the log thumbnail and the sparkline. The links also work without it.
    * @param {Timeline} timeline
    */
   async #refresh(timeline) {
     this.countedAt = performance.now();
     try {
       await timeline.tail.backfill(fetchJson);
-      this.draw(timeline);  // of a quiet cluster nothing else would show it for a second
+      this.draw(timeline);  // An idle cluster would not cause a redraw until the next tick.
       const { bins } = await fetchJson(`histogram?all&bins=${BINS}`);
       const counts = bins.map((/** @type {Record<string, number>} */ types) =>
         Object.values(types).reduce((sum, count) => sum + count, 0));
       const events = this.rows.find(({ view }) => view === "events");
       if (counts.length > 2) events?.mark.replaceChildren(sparkline(counts));
     } catch {
-      // The connection tells when vizor is gone.
+      // The WebSocket connection already reports that vizor is unreachable.
     }
   }
 

@@ -1,4 +1,4 @@
-// The first visit: nothing has reported yet. Three ways to begin, and what it looks like then.
+// The view that is shown while no node has reported: three ways to start, and an example incident.
 
 import { EXAMPLE } from "../core/example.js";
 import { el } from "../core/dom.js";
@@ -8,7 +8,10 @@ import { legend } from "./incident_diagram.js";
 
 export const LESSONS_COMMAND = "graftd vizor lessons";
 
-/** @param {string} line */
+/**
+ * Returns a command line with a Copy button.
+ * @param {string} line
+ */
 export function copyable(line) {
   const button = el("button", { "aria-label": `copy ${line}` }, "Copy");
   button.addEventListener("click", () => void copyText(line, button));

@@ -1,5 +1,5 @@
-// The seed's table, mended: a column for each node or one flat list, 22 px a row, any length.
-// A fixed pool of rows is filled with what is in view.
+// The events table, with one column per node or as a flat list. The table is virtualized: a fixed
+// pool of row elements is refilled with the visible events.
 
 import { el, setAttribute, setText } from "../core/dom.js";
 import { hidesRoutine } from "../core/filter.js";
@@ -13,26 +13,29 @@ import { copyText } from "./copy.js";
 import { RowView } from "./row.js";
 import { NODES_SHOWN } from "./cluster.js";
 
-/** Of a row. In a narrow window a sentence has no room beside time and node: it is below them. */
+/** The row height. In a narrow window rows are taller, with the description on a second line. */
 const ROW_PX = 22;
 const TALL_PX = 40;
 const TALL_BELOW_PX = 640;
-/** Of time and term, left of the columns. */
+/** The width of the time and term columns. */
 const SIDE_PX = 160;
-/** A sentence may run over the columns right of it; those of the last node have this much room. */
+/**
+ * The width reserved for the last node's descriptions. Others overflow into the columns to their
+ * right.
+ */
 const LAST_PX = 443;
-/** Beside a sentence in the overview, and of one of its letters. */
+/** The width of everything but the description in a row of the overview. */
 const BESIDE_PX = 252;
 const CHAR_PX = 7.3;
-/** Narrower columns cannot be told apart: then the table is flat. */
+/** If the node columns would be narrower than this, the table becomes a flat list. */
 const COLUMN_MIN_PX = 60;
 const COLUMN_MAX_PX = 240;
 const REFETCH_ROWS = 200;
-/** More at once would be seen: reading them takes the page's thread, 5 ms here. */
+/** The number of earlier events per request. Parsing them blocks the main thread for about 5 ms. */
 const EARLIER_ROWS = 1000;
-/** So many events are looked at to fill the table, without being asked. */
+/** The maximum number of events to load automatically in order to fill the viewport. */
 const FILL_MAX = 20_000;
-/** This near to the top, earlier events are asked for. */
+/** Scrolling within this distance of the top loads earlier events. */
 const EARLIER_PX = 400;
 
 /** @typedef {import("../core/store.js").Store} Store */
@@ -61,12 +64,12 @@ export class EventsView extends HTMLElement {
     this.headKey = "";
     this.generation = 0;
     this.anchor = { n: -1, offset: 0 };
-    /** Told by start(), before anything else. */
+    /** Set by start(), which must be called first. */
     this.store = /** @type {Store} */ ({});
     /** @type {string[]} */
     this.columns = [];
     this.flat = false;
-    /** How far a node's column is from the one before, px; 0 in the flat table. */
+    /** The width of a node's column in pixels; 0 in the flat list. */
     this.columnPx = 0;
     this.resized = true;
     /** @type {() => void} */
@@ -95,16 +98,16 @@ export class EventsView extends HTMLElement {
     const top = this.scroller.scrollTop;
     if (Math.abs(top - this.viewport.lastTop) < 1) return;
     if (this.scroller.clientHeight !== this.viewport.heightPx) {
-      // Not the user: the room changed, and the browser moved the scroller to fit.
+      // A resize caused this event, not the user: the browser adjusted the scroll position.
       this.resized = true;
       return store.changed();
     }
-    // The rows have moved since the last picture: where it was scrolled to are others by now.
+    // The rows have moved since the last draw, so the scroll position refers to other events.
     if (this.generation !== store.generation) return this.draw(store);
     this.viewport.scrolledTo(top);
     if (this.viewport.y < this.viewport.yMax - this.viewport.rowPx / 2) store.pause(Date.now());
     this.#saveAnchor();
-    // Nothing else has moved; browsers tell this once a frame, before they paint it.
+    // Only this view has changed, and scroll events fire once per frame before the paint.
     this.draw(store);
   }
 
@@ -117,9 +120,12 @@ export class EventsView extends HTMLElement {
     this.grid.focus({ preventScroll: true });
   }
 
-  // ---- choosing ----
+  // ---- selection ----
 
-  /** @param {number} n */
+  /**
+   * Selects event `n` and expands or collapses its details. If the row is a fold, loads its events.
+   * @param {number} n
+   */
   toggle(n) {
     if (this.store.journal.folds.has(n)) void this.store.unfold(n);
     else {
@@ -132,7 +138,7 @@ export class EventsView extends HTMLElement {
   }
 
   /**
-   * Brings the event into view: the cursor moved elsewhere.
+   * Scrolls event `n` into view, after another view has moved the cursor.
    * @param {number} n
    */
   show(n) {
@@ -141,14 +147,14 @@ export class EventsView extends HTMLElement {
     const row = this.store.rows.countBelow(n);
     const y = this.viewport.yOf(row) - this.viewport.y;
     if (y < 0 || y > this.viewport.heightPx - this.viewport.rowPx) {
-      // Whole pixels: letters between two are blurred.
+      // Round to whole pixels, because text at fractional offsets is blurred.
       this.viewport.moveTo(Math.round(this.viewport.yOf(row) - this.viewport.heightPx * 0.4));
     }
     this.viewport.reveal(row);
     this.#saveAnchor();
   }
 
-  /** How far below the upper edge the event at the cursor is, px. */
+  /** The distance in pixels from the top of the viewport to the event at the cursor. */
   get offset() {
     return this.viewport.yOf(this.store.rows.countBelow(this.store.cursor)) - this.viewport.y;
   }
@@ -165,7 +171,7 @@ export class EventsView extends HTMLElement {
   }
 
   /**
-   * Chooses the row that is `by` rows away; the first choice is the last row in view.
+   * Moves the selection by `by` rows. Without a selection, starts from the bottom of the viewport.
    * @param {number} by
    */
   move(by) {
@@ -178,10 +184,12 @@ export class EventsView extends HTMLElement {
     this.#selectRow(clamp(from + by, 0, last));
   }
 
+  /** Returns the number of rows that PageUp and PageDown move by. */
   page() {
     return Math.max(Math.floor(this.viewport.heightPx / this.viewport.rowPx) - 1, 1);
   }
 
+  /** Selects the first row. If it is already selected, also loads earlier events. */
   first() {
     const store = this.store;
     const atTop = store.selected >= 0 && store.rows.countBelow(store.selected) === 0;
@@ -225,7 +233,7 @@ export class EventsView extends HTMLElement {
     this.#drawSummary(store);
     this.#moveScroller();
     const nearTop = store.paused && this.viewport.y < EARLIER_PX && this.viewport.yMax > EARLIER_PX;
-    // Of a quiet cluster the newest events may be heartbeats only.
+    // In an idle cluster, the filter may hide all loaded events because they are heartbeats.
     const empty = this.viewport.yMax === 0 && store.journal.count < FILL_MAX &&
       this.viewport.heightPx > 0;
     if ((nearTop || empty) && store.mayLoadEarlier(Date.now())) {
@@ -236,7 +244,7 @@ export class EventsView extends HTMLElement {
   #resize() {
     this.resized = false;
     this.viewport.heightPx = this.scroller.clientHeight;
-    // The layer lies over the spacer: it takes room in view, but none in the scroller.
+    // The negative margin lets the layer cover the viewport without adding to the scroll height.
     this.layer.style.height = `${this.viewport.heightPx}px`;
     this.layer.style.marginBottom = `-${this.viewport.heightPx}px`;
     const needed = Math.ceil(this.viewport.heightPx / this.viewport.rowPx) + 2;
@@ -272,7 +280,10 @@ export class EventsView extends HTMLElement {
     this.generation = -1;
   }
 
-  /** @param {Store} store */
+  /**
+   * Updates the viewport's row count and the position and height of the expanded details.
+   * @param {Store} store
+   */
   #measure(store) {
     this.viewport.rows = store.shownRows;
     const row = store.open ? store.rows.countBelow(store.selected) : -1;
@@ -287,7 +298,10 @@ export class EventsView extends HTMLElement {
     }
   }
 
-  /** Which event stands at the top: it shall stay there when rows come or go above it. */
+  /**
+   * Records the event at the top, so that it stays in place when rows above it are added or
+   * removed.
+   */
   #saveAnchor() {
     const row = this.viewport.firstRow;
     this.anchor = {
@@ -321,7 +335,7 @@ export class EventsView extends HTMLElement {
     const chain = new Set(store.chain);
     const hides = hidesRoutine(store.filterText);
     const others = nodeNames(store.shownState).length - 1;
-    // As in style.css: what the browser need not cut off, it paints with the rest.
+    // The overview truncates text here, which paints faster than CSS clipping. See advanced.css.
     const maxChars = store.view === "overview" && innerWidth >= TALL_BELOW_PX
       ? (sizeOf(this.scroller).width - BESIDE_PX) / CHAR_PX : NaN;
     let missing = -1;

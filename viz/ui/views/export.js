@@ -1,8 +1,8 @@
-// The dialog by "x": which form, and the file is handed to the browser.
+// The export dialog, which downloads the loaded events as NDJSON, HTML or a ShiViz log.
 
 import { byId, createDialog, el, muted, setText, toggleDialog } from "../core/dom.js";
-import { toLines, toStandaloneHtml, toShiviz } from "../core/files.js";
-import { fetchOk, fetchEvents, FETCH_MAX } from "../core/payloads.js";
+import { toLines, toShiviz, toStandaloneHtml } from "../core/files.js";
+import { FETCH_MAX, fetchEvents, fetchOk } from "../core/payloads.js";
 import { timeline } from "../core/shell.js";
 import { formatCount } from "../core/time.js";
 
@@ -41,7 +41,7 @@ export class ExportView extends HTMLElement {
 
   /**
    * @param {Store} store
-   * @param {string} link
+   * @param {string} link The URL fragment that an HTML export opens with.
    */
   toggle(store, link) {
     this.store = store;
@@ -59,7 +59,7 @@ export class ExportView extends HTMLElement {
     }
   }
 
-  /** What is loaded, the newest if it is too much. */
+  /** Returns the complete events of the loaded range, limited to the newest EVENTS_MAX. */
   async #fetchEvents() {
     const { store } = this;
     if (!store) return [];
@@ -87,6 +87,7 @@ export class ExportView extends HTMLElement {
 }
 
 /**
+ * Makes the browser download `text` as a file.
  * @param {string} name
  * @param {string} type
  * @param {string} text

@@ -1,5 +1,5 @@
-// What is broken on purpose or by itself: faults in force, and when faults, starts and stops were.
-// With -allow-chaos the page can make faults, too (chaos.js).
+// Lists the active faults and the history of faults, node starts and node stops. With -allow-chaos,
+// this view also contains the fault injection controls (chaos.js).
 
 import { bdi, el, icon, muted, panelHead, scrollBox, setText } from "../core/dom.js";
 import { sizeOf } from "../core/paint.js";

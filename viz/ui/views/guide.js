@@ -1,4 +1,5 @@
-// By "?" on the first screen: how the journey is read, and the keys.
+// The home view's dialogs: the help with the diagram legend and shortcuts, and the instructions for
+// starting the lessons.
 
 import { createDialog, el } from "../core/dom.js";
 import { copyable, LESSONS_COMMAND } from "./empty_state.js";

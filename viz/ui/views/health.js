@@ -1,16 +1,18 @@
-// Is it well, and who leads: two sentences, and the nodes in their places. The crown is above the
-// one that leads, and moves when leadership does.
+// The headline with the cluster's health, and a badge for each node. A crown marks the leader and
+// moves when leadership changes.
 
 import { el, icon, iconPath, setAttribute, setIcon, setText, svg } from "../core/dom.js";
 import { termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { shortenNames } from "./incident_diagram.js";
-import { renderHeadline, plainText, renderReason } from "./rich_text.js";
+import { plainText, renderHeadline, renderReason } from "./rich_text.js";
 
-/** With more members, those that only follow are one disc, and of those that are not well many. */
+/**
+ * With more members, healthy followers share one badge, and so do unhealthy ones that do not fit.
+ */
 const BADGES_MAX = 9;
 const COMPACT_ABOVE = 5;
-/** Letters that have room below a disc, where there are few, and many. */
+/** The number of characters that fit below a badge, in the normal and the compact layout. */
 const NAME_CHARS = [13, 7];
 const LONG_HEADLINE_CHARS = 64;
 /** @type {Record<string, string>} */
@@ -36,7 +38,7 @@ function statusLabel({ role, partitioned, paused }) {
 }
 
 /**
- * One disc for several that are not well.
+ * Returns one badge that represents several unhealthy members.
  * @param {Badge[]} badges
  * @returns {Badge}
  */
@@ -47,7 +49,7 @@ function mergeBadges(badges) {
 }
 
 /**
- * Who has a disc. Who is no member at that moment has none.
+ * Returns at most BADGES_MAX badges for the nodes that were members at the time of the summary.
  * @param {Summary} moment
  * @param {string} leader
  * @returns {Badge[]}
@@ -76,7 +78,7 @@ function badgesOf({ members, states }, leader) {
 }
 
 /**
- * Those that are so, and those that are not.
+ * Returns the items that satisfy the predicate, and the rest.
  * @template T
  * @param {T[]} all
  * @param {(item: T) => boolean} predicate
@@ -87,7 +89,7 @@ function partition(all, predicate) {
 }
 
 /**
- * Who leads: of two that believe it, the one in the later term.
+ * Returns the name of the leader with the highest term, or "" if there is no leader.
  * @param {Summary} moment
  */
 export function leaderOf({ members, states }) {
@@ -128,7 +130,7 @@ class BadgeView {
     setText(this.status, status);
   }
 
-  /** Where the middle of the disc is, px. */
+  /** The horizontal center of the badge in pixels. */
   get center() {
     return this.element.offsetLeft + this.element.offsetWidth / 2;
   }
@@ -157,7 +159,7 @@ export class HealthView extends HTMLElement {
 
   /**
    * @param {Summary|null} summary
-   * @param {string} placeholder what is said while nothing is known
+   * @param {string} placeholder The headline to show if `summary` is null.
    */
   draw(summary, placeholder) {
     const key = JSON.stringify([summary, placeholder]);
@@ -191,17 +193,17 @@ export class HealthView extends HTMLElement {
     this.badges.classList.toggle("many", badges.length > COMPACT_ABOVE);
     this.badges.style.setProperty("--n", String(badges.length));
     this.summary = summary;
-    // Nobody is found at a disc that stands for several.
+    // A group's badge has no name, so that lookups by name never find it.
     this.names = badges.map(({ name, more }) => (more > 0 ? null : name));
     this.leader = this.names.indexOf(leader);
     this.#placeOverlay();
   }
 
-  /** The crown to its place, and what is on its way between the nodes. */
+  /** Positions the crown and the animated heartbeats and votes. */
   #placeOverlay() {
     const { summary, leader = -1, pool, names = [] } = this;
     const badge = leader < 0 ? undefined : pool[leader];
-    // Where there was none, it appears; from one that led it moves.
+    // The crown slides from the previous leader, or fades in if there was none.
     const moves = this.crown.classList.contains("shown");
     this.crown.classList.toggle("shown", badge !== undefined);
     this.crown.classList.toggle("moves", moves);
@@ -227,6 +229,7 @@ export class HealthView extends HTMLElement {
 }
 
 /**
+ * Returns a marker that CSS animates from one badge to another.
  * @param {string} className
  * @param {BadgeView} from
  * @param {BadgeView} to

@@ -1,5 +1,5 @@
-// How the cluster is, in figures: who leads, what is wrong, how fresh it is; below it, only when
-// there is a reason, broken rules. And what the checks of Raft's properties found.
+// The status line of the advanced views (health, connection, active faults and invariant
+// violations), and the view that lists the results of the safety checks.
 
 import {
   bdi, byId, el, icon, muted, panelHead, setAttribute, setIcon, setText,
@@ -125,7 +125,7 @@ export class StatusLineView extends HTMLElement {
   }
 
   /**
-   * Tells a screen reader what changed, at most once a second, and not every commit.
+   * Announces changes to screen readers, at most once per second. Omits the commit index.
    * @param {Store} store
    * @param {string} text
    * @param {number} now
@@ -169,7 +169,7 @@ function drawViolations(state) {
 
 // ---- checks ----
 
-/** Raft's properties, as vizor's checker sees them: a word, a mark, a count, and the evidence. */
+/** Lists the Raft invariants that vizor checks, each with its status, count and evidence. */
 export class ChecksView extends HTMLElement {
   constructor() {
     super();
@@ -219,6 +219,7 @@ function drawCheck(check) {
 }
 
 /**
+ * Returns the checks as plain text for the clipboard.
  * @param {Check[]} checks
  * @param {Store} store
  */
@@ -240,7 +241,7 @@ function summaryOfChecks(checks) {
 }
 
 /**
- * What is neither is unknown, whatever it is called.
+ * Returns "holds", "violated", or "unknown" for any other verdict.
  * @param {Check} check
  */
 function checkStatus({ verdict }) {

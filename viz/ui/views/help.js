@@ -1,4 +1,4 @@
-// By "?": the keys and the filter's words.
+// The help dialog of the advanced views, which lists the shortcuts and the filter syntax.
 
 import { createDialog, el, toggleDialog } from "../core/dom.js";
 import { BINDINGS, keyLabel } from "../core/shortcuts.js";
@@ -13,7 +13,6 @@ word  "two words"|in the event text, ignoring case
 hb  late  gap  inferred|heartbeats and stats; late, lost or inferred events
 -hb  -node:n1|a minus excludes matches`;
 
-/** The keys and the filter's words. */
 export class HelpView extends HTMLElement {
   constructor() {
     super();

@@ -1,15 +1,17 @@
-// What happened: the open incident as a journey, quiet stretches as one line, older incidents with
-// their journey as a thumbnail.
+// The list of incidents. The open incident shows its steps next to a diagram, other incidents are
+// collapsed to one row with a thumbnail, and each healthy period takes one line.
 
-import { el, icon, delegateClick, setAttribute, setText, svg } from "../core/dom.js";
+import { delegateClick, el, icon, setAttribute, setText, svg } from "../core/dom.js";
 import { clockTime, dayTime, formatDuration, formatStepTime } from "../core/time.js";
 import { copyText } from "./copy.js";
 import { drawDiagram, lanesOf, thumbnail } from "./incident_diagram.js";
-import { viewLink, renderHeadline, plainText, renderText, renderReason } from "./rich_text.js";
+import { plainText, renderHeadline, renderReason, renderText, viewLink } from "./rich_text.js";
 
-/** From here on a row's time stands beside its words. */
+/**
+ * Matches if a step's time is shown beside its text instead of above. Must agree with style.css.
+ */
 const WIDE = "(min-width: 621px)";
-/** Where a row's station is, below its upper edge: beside its first line. */
+/** The distance from the top of a step's row to its marker in the diagram. */
 const MARKER_PX = { wide: 21, narrow: 30 };
 
 /** @typedef {import("../core/timeline.js").Timeline} Timeline */
@@ -21,11 +23,11 @@ const MARKER_PX = { wide: 21, narrow: 30 };
 const clockOf = (us) => clockTime(us / 1000);
 
 /**
- * As people copy it, and as `graftd vizor explain` prints it: the words are vizor's. What it began
- * with is in the headline.
+ * Returns the incident as plain text, in the format of `graftd vizor explain`. Omits the first
+ * step, which the title already describes.
  * @param {Incident} incident
  */
-export function incidentText({ from, title, impact, cause, steps: steps }) {
+export function incidentText({ from, title, impact, cause, steps }) {
   const later = [plainText(impact), plainText(cause), ...steps.slice(1).map((step) =>
     [formatStepTime(step, steps[0]).padEnd(8), plainText(step.text), plainText(step.why)]
       .join(" ").trimEnd())];
@@ -33,7 +35,12 @@ export function incidentText({ from, title, impact, cause, steps: steps }) {
     .join(`\n${" ".repeat(9)}`).replaceAll("\u00a0", " ");
 }
 
-/** @param {Step} step @param {number} index @param {Step[]} steps */
+/**
+ * Returns the list item of a step, and a second one for the period after it if that is described.
+ * @param {Step} step
+ * @param {number} index
+ * @param {Step[]} steps
+ */
 function renderStep(step, index, steps) {
   const { text, why = [], likely, until_next: until = [], writes_unavailable } = step;
   const time = el("button", { "data-row": index, title: "go to this moment" },
@@ -45,16 +52,17 @@ function renderStep(step, index, steps) {
 }
 
 /**
- * Why it happened, where no row says so.
+ * Returns a paragraph with the incident's cause, or "" if there is none or a step already states
+ * it.
  * @param {Incident} incident
  */
-function renderCause({ cause = [], likely, steps: steps }) {
+function renderCause({ cause = [], likely, steps }) {
   const text = plainText(cause);
   if (text === "" || steps.some(({ why }) => plainText(why) === text)) return "";
   return el("p", { class: "cost" }, ...renderReason(cause, likely));
 }
 
-/** The incident that is open. */
+/** The expanded incident. */
 class OpenIncident {
   /**
    * @param {Incident} incident
@@ -96,7 +104,8 @@ class OpenIncident {
   }
 
   /**
-   * What changes without the incident.
+   * Updates the parts that change independently of the incident: its age, the selected step and the
+   * Play button.
    * @param {Timeline} story
    * @param {number} now µs
    */
@@ -125,7 +134,11 @@ function renderCollapsed(incident, { members: names, clock }) {
 export class IncidentsView extends HTMLElement {
   constructor() {
     super();
-    /** What is drawn: vizor's news are new objects. @type {unknown[]} */
+    /**
+     * The inputs of the last draw. They are compared by identity, because updates create new
+     * objects.
+     * @type {unknown[]}
+     */
     this.shown = [];
     /** @type {WeakMap<Incident, HTMLElement>} */
     this.collapsedRows = new WeakMap();
@@ -168,7 +181,7 @@ export class IncidentsView extends HTMLElement {
   /** @param {Timeline} timeline */
   #fill(timeline) {
     const { incidents, open } = timeline;
-    // Before the first incident that is known, quiet has no end.
+    // Omit the healthy periods that precede the oldest known incident.
     const begin = incidents.at(-1)?.from ?? 0;
     const [newest, ...healthy] = timeline.healthy_periods.filter((item) => item.to > begin);
     const isCurrent = newest && newest.from >= (incidents[0]?.from ?? 0);
@@ -179,7 +192,7 @@ export class IncidentsView extends HTMLElement {
     this.openIncident = open ? new OpenIncident(open, timeline) : null;
     /** @type {HTMLElement[]} */
     const parts = [];
-    // What was quiet since an incident comes after it, also when that took no time.
+    // A healthy period that starts at the same time as an incident is the newer of the two.
     const order = (/** @type {object} */ item) => ("id" in item ? 1 : 0);
     for (const item of items.sort((a, b) => b.from - a.from || order(a) - order(b))) {
       if (item === open && this.openIncident) {
@@ -211,7 +224,7 @@ export class IncidentsView extends HTMLElement {
   }
 
   /**
-   * What had the focus is there anew.
+   * Focuses the new element that replaces `before`, after the list was rebuilt.
    * @param {Element|null} before
    */
   #restoreFocus(before) {

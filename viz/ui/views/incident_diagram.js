@@ -1,17 +1,17 @@
-// The picture of an incident: time goes down, each node has its lane, the thick line leads. Rows
-// keep their order and not their scale, as in the plan of a train journey.
+// Draws the SVG diagram of an incident. Time runs downward, each node has a lane, and the leader's
+// lane is thick. Steps are in order but not to scale.
 
 import { el, iconPath, svg } from "../core/dom.js";
 import { termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 
-/** More members than these do not have a lane each: who only follows shares one. */
+/** With more members than this, those that remain followers share one lane. */
 export const LANES_MAX = 9;
 const DOTTED = "1 6";
 const LABEL_MAX = 12;
 const CHAR_PX = 7;
 const NAMES_PX = 20;
-/** Half a turn is hard to read, an eighth is not. */
+/** The horizontal and vertical extent of a label rotated by 45°, relative to its length. */
 const ROTATED_SCALE = Math.SQRT1_2;
 
 /** @typedef {import("../core/timeline.js").Incident} Incident */
@@ -19,12 +19,12 @@ const ROTATED_SCALE = Math.SQRT1_2;
 /** @typedef {import("../core/timeline.js").Step} Step */
 /**
  * @typedef {object} Lanes
- * @property {number[]} members whose lane it is; -1: of all others
+ * @property {number[]} members The member index of each lane; -1 for the shared lane.
  * @property {string[]} labels
- * @property {number} gap px
- * @property {number} first px, of the first lane's middle
+ * @property {number} gap The distance between lanes in pixels.
+ * @property {number} first The x coordinate of the first lane.
  * @property {number} width px
- * @property {number} top px: room for the names
+ * @property {number} top The height reserved for the labels, in pixels.
  * @property {boolean} rotated
  */
 
@@ -37,8 +37,8 @@ function charClass(char = "") {
 }
 
 /**
- * How much the names have in common, in whole words and numbers.
- * @param {string[][]} names their letters
+ * Returns the length of the names' common prefix, without splitting a word or a number.
+ * @param {string[][]} names Each name as an array of characters.
  */
 function commonPrefixLength(names) {
   const [first = []] = names;
@@ -51,7 +51,8 @@ function commonPrefixLength(names) {
 }
 
 /**
- * What all names share says nothing: etcd-a.eu and etcd-b.eu are a and b.
+ * Removes the names' common prefix and suffix: "etcd-a.eu" and "etcd-b.eu" become "a" and "b".
+ * Returns the names unchanged if one would become empty.
  * @param {string[]} names
  */
 export function shortenNames(names) {
@@ -65,7 +66,7 @@ export function shortenNames(names) {
 }
 
 /**
- * Who belonged to the cluster then: the others joined later, or were removed before.
+ * Returns the indexes of the members that belonged to the cluster during the incident.
  * @param {Pick<Incident, "before"|"steps">} incident
  * @param {string[]} members
  */
@@ -77,7 +78,8 @@ function presentMembers({ before, steps }, members) {
 }
 
 /**
- * Who has a lane: with many members, those of whom there is something to see.
+ * Returns the member index of each lane. In a large cluster, only the members involved in the
+ * incident get their own lane, and a final -1 represents the rest.
  * @param {Incident} incident
  * @param {string[]} members
  */
@@ -93,8 +95,9 @@ function laneMembers(incident, members) {
 }
 
 /**
+ * Computes the horizontal layout of the diagram.
  * @param {Incident} incident
- * @param {string[]} names of the members
+ * @param {string[]} names The names of all members.
  * @param {boolean} narrow
  * @returns {Lanes}
  */
@@ -127,7 +130,7 @@ function verticalLine(x1, y1, y2, stroke, width, dash = null) {
 }
 
 /**
- * A member's lane while it is one thing.
+ * Returns the part of a lane between two y coordinates, styled for the member's state.
  * @param {number} x
  * @param {number} from
  * @param {number} to
@@ -165,7 +168,7 @@ function circle(r, fill, stroke, dash = null) {
 }
 
 /**
- * An icon of 16 × 16, its middle here.
+ * Returns an icon centered on the origin.
  * @param {string} name
  * @param {number} size px
  * @param {string} stroke
@@ -200,9 +203,9 @@ function stepMarker({ icon: iconName, likely }) {
 }
 
 /**
- * Who answered, and how: a bow for each, or one line when there are many.
+ * Returns an arc from the candidate at x = `from` to each voter, or one line for more than two.
  * @param {number} from
- * @param {[number, boolean][]} replies where, and whether with yes
+ * @param {[number, boolean][]} replies Each voter's x coordinate and whether it granted its vote.
  * @param {number} y
  */
 function voteArcs(from, replies, y) {
@@ -225,12 +228,13 @@ function voteArcs(from, replies, y) {
 }
 
 /**
+ * Replaces the contents of `picture` with the incident's diagram.
  * @param {SVGSVGElement} picture
  * @param {Lanes} lanes
  * @param {Incident} incident
- * @param {string[]} names of the members
- * @param {number[]} ys where the rows are
- * @param {number} end px
+ * @param {string[]} names The names of all members.
+ * @param {number[]} ys The y coordinate of each step.
+ * @param {number} end The height in pixels.
  */
 export function drawDiagram(picture, lanes, { before, steps }, names, ys, end) {
   const { members, labels, gap, first, width, top, rotated } = lanes;
@@ -265,7 +269,7 @@ export function drawDiagram(picture, lanes, { before, steps }, names, ys, end) {
 }
 
 /**
- * An incident as small as a letter: who led, and in which term.
+ * Returns a miniature of the diagram that shows only roles and terms.
  * @param {Incident} incident
  * @param {string[]} names
  */
@@ -284,7 +288,7 @@ export function thumbnail(incident, names) {
   return svg("svg", { class: "mini", viewBox: "0 0 30 36", "aria-hidden": "true" }, ...lines);
 }
 
-/** What each look of a lane means: where it is explained. */
+/** The legend's entries: role, term, marker, title and explanation. */
 const LEGEND = /** @type {const} */ ([
   ["follower", 2, "", "A line is a node", "Time runs downward."],
   ["leader", 3, "", "Thick: the leader", "The others are followers."],

@@ -1,4 +1,4 @@
-// An event in full: the one at the cursor beside the other views, the open one within the table.
+// Shows an event in full: in a panel beside the other views, or expanded inside the events table.
 
 import { effectsOf, idOf } from "../core/causes.js";
 import { bdi, el, icon, setText } from "../core/dom.js";
@@ -18,7 +18,7 @@ const LINES_MAX = 16;
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {import("../core/types.js").ClusterEvent} ClusterEvent */
 
-/** What it says, why it happened, what it led to, all of its fields. */
+/** Shows the selected event with its causes, effects and fields. */
 export class InspectorView extends HTMLElement {
   constructor() {
     super();
@@ -84,19 +84,19 @@ export class InspectorView extends HTMLElement {
 }
 
 /**
- * Leads to the keys that it speaks of.
+ * Returns a button for each key that the event mentions. A click opens the key's history.
  * @param {ClusterEvent} event
  */
 function keyButtons(event) {
   return [...new Set(keysOf(event))].slice(0, KEYS_SHOWN).map((key) => {
     const button = el("button", { class: "small" }, bdi(key, 40));
-    // Not through el(): a key may be any text, and an attribute takes any.
+    // The attribute holds the exact key, not the sanitized one, because it is used for the lookup.
     button.dataset["key"] = key;
     return button;
   });
 }
 
-/** The open event of the table: everything it carries, as text. */
+/** The expanded row of the events table, which shows the event as JSON. */
 export class EventDetails {
   /** @param {() => void} onCopy */
   constructor(onCopy) {

@@ -1,11 +1,12 @@
-// What each node's store holds at the cursor, who holds which lock, and where each value came from.
+// The key-value view: each node's keys and values at the cursor, the leases and locks, and the
+// history of the selected key.
 
-import { bdi, el, icon, muted, delegateClick, panelHead, scrollBox, setText } from "../core/dom.js";
+import { bdi, delegateClick, el, icon, muted, panelHead, scrollBox, setText } from "../core/dom.js";
 import { nodeNames } from "../core/roles.js";
 import { sizeOf } from "../core/paint.js";
 import { fetchKeyEvents } from "../core/search.js";
 import { clockTime, formatCount, formatDuration } from "../core/time.js";
-import { keyTree, historyOf, lockHolders, leasesOf, lockName, valuesOf, valueText }
+import { historyOf, keyTree, leasesOf, lockHolders, lockName, valuesOf, valueText }
   from "../core/values.js";
 import { NODES_SHOWN } from "./cluster.js";
 
@@ -29,7 +30,7 @@ export class KeyValueView extends HTMLElement {
     super();
     this.key = "";
     this.selectedKey = "";
-    /** Branches whose keys are not shown. @type {Set<string>} */
+    /** The prefixes whose keys are hidden. @type {Set<string>} */
     this.collapsed = new Set();
     this.summary = muted();
     this.table = el("table", { class: "values" });
@@ -96,7 +97,8 @@ export class KeyValueView extends HTMLElement {
     const open = !this.collapsed.has(path);
     const toggle = el("button", { class: "plain", "aria-expanded": String(open) },
       icon(open ? "down" : "ArrowRight"), bdi(name, 60), muted(` ${formatCount(keys)} keys`));
-    // Not through el(): a key may be any text, and an attribute takes any.
+    // The attribute holds the exact prefix, not the sanitized one, because it is used for the
+    // lookup.
     toggle.dataset["branch"] = path;
     return el("tr", { class: "branch" }, rowHeader(depth, toggle),
       ...Array.from({ length: columns }, () => el("td")));
@@ -174,13 +176,16 @@ function keyButton(key, text) {
   return button;
 }
 
-/** @param {Write} write */
+/**
+ * Returns the revision of a write, or its log index if the revision is unknown.
+ * @param {Write} write
+ */
 function revisionOf({ entry }) {
   return entry.rev ?? entry.i;
 }
 
 /**
- * "backup is held by host:123", "host:124 waits for backup", or the key itself.
+ * Returns the nodes for "backup is held by host:123", "host:124 waits for backup", or just the key.
  * @param {Write} write
  * @param {Set<Write>} holders
  */

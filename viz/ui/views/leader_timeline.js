@@ -1,11 +1,11 @@
-// Who led, over the whole record: the story's time line.
+// A horizontal bar that shows which node was the leader over time. A click selects that time.
 
 import { el, setAttribute, setText } from "../core/dom.js";
 import { termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { dayTime } from "../core/time.js";
 
-/** The newest of them; narrower ones could not be seen. */
+/** Only the newest periods are shown, because more would be too narrow to see. */
 const PERIODS_MAX = 200;
 const STEPS = 500;
 
@@ -39,7 +39,7 @@ export class LeaderTimelineView extends HTMLElement {
   draw({ leaders: periods, clock, summary, live }) {
     const shown = periods.slice(-PERIODS_MAX);
     const begin = shown[0]?.from ?? 0;
-    // It goes on by itself, but is not drawn anew for less than a line's width.
+    // Round the live end up, so that the bar is not rebuilt for changes too small to see.
     const step = Math.max((clock - begin) / STEPS, 1e6);
     const end = live ? Math.ceil(clock / step) * step : shown.at(-1)?.to ?? 0;
     this.hidden = shown.length === 0;
@@ -53,7 +53,10 @@ export class LeaderTimelineView extends HTMLElement {
     if (past) this.at.style.setProperty("left", this.#percentAt(summary.at));
   }
 
-  /** @param {number} at µs */
+  /**
+   * Returns the position of a time on the bar as a CSS percentage.
+   * @param {number} at µs
+   */
   #percentAt(at) {
     const fraction = (at - this.from) / Math.max(this.to - this.from, 1);
     return `${Math.min(Math.max(fraction, 0), 1) * 100}%`;
@@ -70,7 +73,7 @@ export class LeaderTimelineView extends HTMLElement {
       const part = el("span", { class: leader === null ? "none" : `t${termColor(term)}`,
         title: leader === null ? "no leader" : `${sanitize(leader)}, term ${term}` },
       leader && el("b", {}, sanitize(leader, 40)));
-      // To where the next begins: what lies between is thinner than a line.
+      // Extend each period to the start of the next; any gap between them is too narrow to see.
       const [left, right] = [from, periods[i + 1]?.from ?? end].map((time) =>
         this.#percentAt(time));
       part.style.setProperty("left", left ?? "");
@@ -85,7 +88,7 @@ export class LeaderTimelineView extends HTMLElement {
     this.#hideClippedNames();
   }
 
-  /** A name that has no room is left out, not cut. */
+  /** Hides the names that do not fit in their periods. */
   #hideClippedNames() {
     const names = [...this.bar.querySelectorAll("b")];
     const fits = names.map(({ offsetWidth, parentElement }) =>

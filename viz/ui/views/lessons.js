@@ -1,16 +1,16 @@
-// Five lessons with the small cluster of `graftd vizor lessons`. Each has something to do, what
-// follows from it, and a question about that. It is loaded when somebody wants to learn.
+// The interactive Raft lessons of `graftd vizor lessons`, loaded on demand. Each lesson has an
+// action on the simulated cluster, a list of effects to observe, and a quiz question.
 
-import { el, icon, delegateClick, setAttribute, setText } from "../core/dom.js";
+import { delegateClick, el, icon, setAttribute, setText } from "../core/dom.js";
 
 /** @typedef {{text: string, seen?: boolean}} Step */
 /** @typedef {{text: string, why: string, right?: boolean}} Reply */
 /**
- * @typedef {object} Lesson as vizor tells it
+ * @typedef {object} Lesson A lesson as vizor sends it.
  * @property {string} id
  * @property {string} title
  * @property {string} text
- * @property {string} do what the learner does, on a button
+ * @property {string} do The label of the button that runs the lesson.
  * @property {Step[]} steps
  * @property {string} question
  * @property {Reply[]} replies
@@ -18,12 +18,15 @@ import { el, icon, delegateClick, setAttribute, setText } from "../core/dom.js";
 /** @typedef {{lessons: Lesson[], nodes: string[], running?: string, prepares?: boolean}} Course */
 
 const COMPLETED_KEY = "graftd-lessons";
-/** While something is going on: as often a step may be ticked off. */
+/** The interval for polling the progress of a running lesson. */
 const POLL_MS = 300;
 const EXPERIMENTS = [["kill", "Stop"], ["start", "Start"], ["isolate", "Isolate"],
   ["clear", "Reconnect"], ["add", "Add a node"]];
 
-/** Which lessons were understood in this browser. @returns {string[]} */
+/**
+ * Returns the IDs of the lessons that were completed in this browser.
+ * @returns {string[]}
+ */
 function loadCompleted() {
   try {
     const completed = JSON.parse(localStorage.getItem(COMPLETED_KEY) ?? "[]");
@@ -38,11 +41,11 @@ function saveCompleted(completed) {
   try {
     localStorage.setItem(COMPLETED_KEY, JSON.stringify(completed));
   } catch {
-    // A browser that keeps nothing begins anew next time.
+    // Without storage, progress is lost when the page is reloaded.
   }
 }
 
-/** What this vizor has to teach; null when it was not started for that. */
+/** Returns the lessons and their progress, or null if this vizor offers none. */
 async function fetchCourse() {
   const response = await fetch("api/lessons", { cache: "no-store" });
   const course = /** @type {Course} */ (await response.json());
@@ -90,7 +93,7 @@ export class LessonsView extends HTMLElement {
     delegateClick(this, "data-go", (index) => this.#showLesson(Number(index)));
     delegateClick(this, "data-reply", (index) => this.#onReply(Number(index)));
     delegateClick(this, "data-free", (action) =>
-      void this.#sendCommand({ action: action, node: this.node.value }, this.output));
+      void this.#sendCommand({ action, node: this.node.value }, this.output));
   }
 
   disconnectedCallback() {
@@ -102,7 +105,10 @@ export class LessonsView extends HTMLElement {
     return this.course.lessons[this.index];
   }
 
-  /** @param {Course} course */
+  /**
+   * Shows the first lesson that has not been completed.
+   * @param {Course} course
+   */
   open(course) {
     this.course = course;
     const next = course.lessons.findIndex(({ id }) => !this.completed.includes(id));
@@ -149,7 +155,7 @@ export class LessonsView extends HTMLElement {
     }
   }
 
-  /** Made anew only when it changes: a button that is in use stays. */
+  /** Rebuilds the list only if it has changed, so that its buttons keep the focus. */
   #drawList() {
     const key = `${this.index} ${this.completed.join(" ")}`;
     if (this.listKey === key) return;
@@ -191,7 +197,7 @@ export class LessonsView extends HTMLElement {
 
   /**
    * @param {Record<string, string>} command
-   * @param {HTMLElement} output where the answer goes
+   * @param {HTMLElement} output The element that shows the result or the error.
    */
   async #sendCommand(command, output) {
     try {
@@ -211,7 +217,7 @@ export class LessonsView extends HTMLElement {
     this.#schedulePoll();
   }
 
-  /** As long as a lesson is going on. */
+  /** Schedules the next poll if a lesson is running. */
   #schedulePoll() {
     clearTimeout(this.timer);
     if (!this.course.running) return;
@@ -220,7 +226,7 @@ export class LessonsView extends HTMLElement {
 }
 
 /**
- * The lessons in an element of their own; null when this vizor has none.
+ * Returns a new lessons element, or null if this vizor offers no lessons.
  * @returns {Promise<LessonsView|null>}
  */
 export async function createLessonsView() {

@@ -1,4 +1,4 @@
-// The logs of the nodes: index by index side by side, and as one tree with what parted from it.
+// Two views of the Raft logs: a grid with one row per node, and a tree of diverged entries.
 
 import {
   bdi, el, icon, muted, panelHead, scrollBox, setAttribute, setText, smallButton,
@@ -22,7 +22,10 @@ const FORK_CELL_PX = 37;
 /** @typedef {import("../core/tree.js").Branch} Branch */
 /** @typedef {import("../core/model.js").NodeModel} NodeModel */
 
-/** Number and colour are the term, a solid edge is committed. */
+/**
+ * Shows each node's log as a row of cells. Number and color are the term; a solid border means
+ * committed.
+ */
 export class LogGridView extends HTMLElement {
   constructor() {
     super();
@@ -32,7 +35,10 @@ export class LogGridView extends HTMLElement {
     /** @type {HTMLElement[]} */
     this.heads = [];
     this.first = 1;
-    /** @type {number|null} */
+    /**
+     * The first index that the user paged to, or null to follow the logs automatically.
+     * @type {number|null}
+     */
     this.pinnedFirst = null;
     this.table = el("table", { class: "log", "aria-label": "Raft log of each node" });
     this.caption = muted();
@@ -120,10 +126,10 @@ export class LogGridView extends HTMLElement {
 }
 
 /**
- * Which indexes to show: the end of the logs, or where they part when that is far before.
+ * Returns the indexes to show: the end of the logs, or an earlier range if commit indexes lag.
  * @param {NodeModel[]} nodes
  * @param {number} columns
- * @param {number|null} pinnedFirst the first index the user wants to see
+ * @param {number|null} pinnedFirst The first index that the user paged to.
  */
 function visibleRange(nodes, columns, pinnedFirst) {
   const last = Math.max(...nodes.map((node) => node.last), 0);
@@ -156,9 +162,9 @@ class LogRow {
  * @param {HTMLElement} cell
  * @param {number} i
  * @param {NodeModel} node
- * @param {number} term of the entry; 0: not known
+ * @param {number} term The entry's term, or 0 if unknown.
  * @param {Entry|undefined} entry
- * @param {Entry|undefined} reference what the leader has there
+ * @param {Entry|undefined} reference The leader's entry at the same index.
  * @param {import("../core/model.js").Peer|undefined} peer
  */
 function drawCell(cell, i, node, term, entry, reference, peer) {
@@ -185,7 +191,7 @@ function drawCell(cell, i, node, term, entry, reference, peer) {
 function describe(i, term, entry, committed) {
   const state = committed ? "committed" : "uncommitted";
   const known = term > 0 ? ` of term ${term}` : "";
-  // With trace core the nodes do not tell it.
+  // With -trace core, nodes do not report the contents of entries.
   if (!entry) return `entry ${i}${known}, ${state}; its content was not reported`;
   return `${titleOf(entry)}; ${state}`;
 }
@@ -198,7 +204,7 @@ function titleOf({ i, t, op, key, val, vlen }) {
 
 // ---- forks ----
 
-/** What is committed in the first line, what parted from it below. */
+/** Shows the committed entries in the first row, and each diverged branch in a row below. */
 export class ForksView extends HTMLElement {
   constructor() {
     super();

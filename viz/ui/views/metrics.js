@@ -1,23 +1,28 @@
-// Rates and durations of what is loaded, on one axis of time with the faults.
+// Charts of the event rate, client responses, latencies and replication lag of the loaded events.
 
 import { el, muted, panelHead, scrollBox, setText } from "../core/dom.js";
 import { BINS, commitLags, computeMetrics, quantile } from "../core/metrics.js";
-import { themeColor, CanvasBox, sizeOf, ticks } from "../core/paint.js";
+import { CanvasBox, sizeOf, themeColor, ticks } from "../core/paint.js";
 import { themeName } from "../core/theme.js";
 import { formatCount } from "../core/time.js";
 
-/** While events stream in; a cursor that is moved is followed at once. */
+/**
+ * The minimum redraw interval while following live events. A paused view is redrawn immediately.
+ */
 const REDRAW_MS = 500;
 const EVENTS_MAX = 20_000;
 
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {import("../core/metrics.js").Metrics} Metrics */
 /** @typedef {import("../core/metrics.js").Bin} Bin */
-/** @typedef {[string, string, (bin: Bin, at: number) => number]} Line name, colour, value */
+/**
+ * A line of a chart: its name, its color, and a function that returns its value in a bin.
+ * @typedef {[string, string, (bin: Bin, at: number) => number]} Line
+ */
 /** @typedef {{title: string, unit: string, lines: Line[]}} Chart */
 
 /**
- * What half of the times are within, and nearly all.
+ * Returns the p50 and p99 lines of a latency, in ms.
  * @param {"requestUs"|"diskUs"|"networkUs"} field
  * @returns {Line[]}
  */
@@ -159,7 +164,7 @@ function paintLine(context, values, x, y) {
     }
     if (open) context.lineTo(x(bin + 0.5), y(value));
     else context.moveTo(x(bin + 0.5), y(value));
-    // A value between two holes is no line: a dot shows it.
+    // Start each segment with a dot, so that an isolated value is visible.
     if (!open) context.arc(x(bin + 0.5), y(value), 1.2, 0, 2 * Math.PI);
     open = true;
   });

@@ -1,5 +1,5 @@
-// The story's texts as elements. What a part of a sentence leads to is its proof: an event, in the
-// expert's views.
+// Renders the timeline's Text values as DOM nodes. Parts that have evidence become links to the
+// corresponding event in the advanced views.
 
 import { el } from "../core/dom.js";
 import { termColor } from "../core/roles.js";
@@ -11,7 +11,7 @@ const PART_MAX = 300;
 /** @typedef {import("../core/timeline.js").Part} Part */
 
 /**
- * A number stays with its unit.
+ * Sanitizes the text and puts a non-breaking space between each number and its unit.
  * @param {string} text
  */
 function cleanText(text) {
@@ -20,7 +20,7 @@ function cleanText(text) {
 }
 
 /**
- * The address of an expert's view, at an event.
+ * Returns the URL fragment that opens an advanced view, optionally at the event `id`.
  * @param {string} view
  * @param {string} [id]
  */
@@ -45,7 +45,7 @@ function renderPart(part) {
 }
 
 /**
- * A text whose parts lead to their proof.
+ * Returns the nodes for a text, with links to its evidence.
  * @param {Text} [text]
  */
 export function renderText(text = []) {
@@ -53,7 +53,7 @@ export function renderText(text = []) {
 }
 
 /**
- * Why something was so. What is only likely has a mark that says it, and not the word as well.
+ * Like renderText(), but if `likely` is true, a "likely" tag replaces the leading word "Likely".
  * @param {Text} [text]
  * @param {boolean} [likely]
  */
@@ -65,7 +65,7 @@ export function renderReason(text = [], likely = false) {
 }
 
 /**
- * The words alone.
+ * Returns the text as a sanitized string without markup.
  * @param {Text} [text]
  */
 export function plainText(text = []) {
@@ -73,7 +73,7 @@ export function plainText(text = []) {
 }
 
 /**
- * Sentences that each stay on one line while it fits.
+ * Returns one span per sentence, so that lines preferably break between sentences.
  * @param {Text[]} texts
  */
 export function renderHeadline(texts) {

@@ -1,4 +1,4 @@
-// One row of the table: made once, filled again and again while the table scrolls.
+// A row of the events table. Rows are pooled and refilled as the table scrolls.
 
 import { el, icon, setAttribute, setIcon, setText } from "../core/dom.js";
 import { FOLD, GAP, INFERRED, LATE, ROUTINE, summaryOf } from "../core/schema.js";
@@ -11,10 +11,10 @@ import { formatCount, timeOfDay } from "../core/time.js";
 /** @typedef {import("../core/types.js").ClusterEvent} ClusterEvent */
 
 export class RowView {
-  /** @param {number} number in the pool */
+  /** @param {number} number The row's index in the pool. */
   constructor(number) {
     this.signature = "";
-    /** How many nodes there are besides one. */
+    /** The number of nodes in the cluster minus one. */
     this.others = 0;
     const part = (/** @type {string} */ name) => el("bdi", { class: name });
     const cell = (/** @type {string} */ name, /** @type {Element[]} */ ...parts) =>
@@ -41,11 +41,11 @@ export class RowView {
 
   /**
    * @param {Row} row
-   * @param {ClusterEvent|undefined} event whole, if it is at hand
+   * @param {ClusterEvent|undefined} event The complete event, if it is cached.
    * @param {import("../core/types.js").Fold|undefined} fold
-   * @param {RepeatGroup|undefined} repeated it stands for others of its kind, too
-   * @param {number} maxChars so many letters of the sentence have room, and nothing else is shown;
-   *   NaN: all is shown, and the browser cuts it off
+   * @param {RepeatGroup|undefined} repeated The group that this row represents, if any.
+   * @param {number} maxChars Truncates the description to this length and omits the other details.
+   *   NaN shows everything and leaves clipping to CSS.
    */
   fill(row, event, fold, repeated, maxChars) {
     const signature = [row.n, !event, fold?.to, row.flags, maxChars, repeated?.count,
@@ -54,7 +54,7 @@ export class RowView {
     this.signature = signature;
     this.element.hidden = false;
     setText(this.time, timeOfDay(row.time));
-    // Long names differ at their ends.
+    // Keep the end of a long name, which is where names usually differ.
     setText(this.node, sanitize(row.node.slice(maxChars ? -8 : -24)));
     setText(this.term, row.term > 0 ? `T${row.term}` : "");
     setAttribute(this.term, "class", `term t${termColor(row.term)}`);
@@ -75,12 +75,12 @@ export class RowView {
     setIcon(this.icon, row.kind.icon);
     const flag = flagOf(row);
     setText(this.flag, flag);
-    // Column or place tell the node.
+    // Remove the node's name from the start of the text, because the row already shows it.
     const description = (row.text.startsWith(row.node) &&
       row.text.slice(row.node.length).split(/^:? /)[1]) || row.text;
     const text = fold ? foldText(fold)
       : repeated ? repeated.describe(description, this.others) : description;
-    // A flag's letters are smaller, but it has edges.
+    // With its border, each character of the flag is about 1.4 times as wide as one of the text.
     setText(this.text, sanitize(text, maxChars - flag.length * 1.4));
     if (maxChars) return;
     setText(this.label, sanitize(row.kind.label, 12));
@@ -89,10 +89,10 @@ export class RowView {
   }
 
   /**
-   * @param {number} gap between it and the row above, px
+   * @param {number} gap The distance from the row above, in pixels.
    * @param {boolean} selected
-   * @param {number} indent where the node's column begins, px
-   * @param {boolean} inChain whether it is among the causes of the event at the cursor
+   * @param {number} indent The offset of the node's column, in pixels.
+   * @param {boolean} inChain True if the event is in the causal chain of the selected event.
    */
   position(gap, selected, indent, inChain) {
     setAttribute(this.element, "data-caused", (inChain && !selected) || null);

@@ -1,19 +1,19 @@
-// The whole record, as one line of time: how many events, elections, faults, broken rules; and
-// the cursor, which every view follows.
+// The scrubber: a time axis of the entire event log that shows event density, elections, faults and
+// violations, with the cursor and the playback controls.
 
 import { histogramBars, ordinalAt } from "../core/metrics.js";
 import { el, icon, iconPath, setAttribute, setIcon, setText } from "../core/dom.js";
-import { VIOLATION, ELECTION, FAULT, NOTABLE, PRESENT } from "../core/schema.js";
+import { ELECTION, FAULT, NOTABLE, PRESENT, VIOLATION } from "../core/schema.js";
 import { keyButton } from "../core/shortcuts.js";
-import { themeColor, fillCircle, CanvasBox, sizeOf } from "../core/paint.js";
+import { CanvasBox, fillCircle, sizeOf, themeColor } from "../core/paint.js";
 import { fetchJson } from "../core/payloads.js";
 import { clamp, formatCount, timeOfDay } from "../core/time.js";
 
 const BAR_PX = 3;
 const HISTOGRAM_EVERY_MS = 5000;
-/** More rows than this are counted by samples. */
+/** With more events than this, the density is estimated by sampling. */
 const SAMPLES_MAX = 50_000;
-/** @type {[string, number][]} what one second of watching is in the cluster, in seconds */
+/** The playback speeds: a label, and cluster seconds per real second. @type {[string, number][]} */
 const SPEEDS = [["1×", 1], ["1/10×", 0.1], ["1/100×", 0.01], ["1/1000×", 0.001], ["5×", 5]];
 
 /** @typedef {import("../core/store.js").Store} Store */
@@ -69,14 +69,17 @@ export class ScrubberView extends HTMLElement {
     return Number(this.speed.value) || 1;
   }
 
-  /** @param {number} x */
+  /**
+   * Selects the mark near pixel `x`, or else the event at that time.
+   * @param {number} x
+   */
   #moveTo(x) {
     const { store } = this;
     if (!store) return;
     const near = this.marks.find((mark) => Math.abs(mark.x - x) < 4);
     const us = this.from + (x / Math.max(this.picture.width, 1)) * (this.to - this.from);
     const { journal } = store;
-    // As vizor's bars have it, and to the event where it is loaded.
+    // Use the exact event if that region is loaded, and otherwise estimate it from the histogram.
     const estimate = this.histogram ? ordinalAt(this.histogram, us, journal.end) : -1;
     const n = near ? near.n : estimate >= 0 && !journal.has(estimate) ? estimate
       : journal.nearest(journal.atTime(us) + 1, -1, PRESENT);
@@ -110,7 +113,7 @@ export class ScrubberView extends HTMLElement {
   }
 
   /**
-   * Vizor counts what the page does not hold.
+   * Periodically fetches vizor's histogram while only part of the event log is loaded.
    * @param {Store} store
    * @param {number} now
    */
@@ -128,7 +131,10 @@ export class ScrubberView extends HTMLElement {
       }, () => {});
   }
 
-  /** @param {Store} store */
+  /**
+   * Recomputes the time range, the density bars and the marks if their inputs have changed.
+   * @param {Store} store
+   */
   #computeBins(store) {
     const { journal } = store;
     const key = [journal.end, journal.first, this.picture.width, store.elections.length].join(" ");
@@ -136,7 +142,7 @@ export class ScrubberView extends HTMLElement {
     this.binsKey = key;
     const { histogram } = this;
     const bars = histogram ? histogramBars(histogram) : [];
-    // What vizor counted the page need not count again.
+    // Events covered by the histogram must not be counted again from the journal.
     const histogramEnd = histogram ? histogram.begin_us + bars.length * histogram.width_us
       : -Infinity;
     this.from = Math.min(histogram?.begin_us ?? Infinity,
@@ -223,7 +229,7 @@ export class ScrubberView extends HTMLElement {
     };
     for (const mark of this.marks) {
       if (!(mark.flags & FAULT)) continue;
-      // By the fault's id: the node tells of it, and who made it, too.
+      // Match by fault ID, because both the node and the fault injector report the same fault.
       const { type, mid } = store.journal.row(mark.n) ?? { type: "", mid: 0 };
       if (type === "fault.begin" && !open.has(mid)) open.set(mid, mark.x);
       if (type === "fault.end" && open.has(mid)) band(open.get(mid), mark.x);

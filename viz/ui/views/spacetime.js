@@ -1,11 +1,12 @@
-// Time to the right, a lane for each node: its bar has the colour of its term, arrows are messages.
+// The space–time diagram. Time runs to the right, each node has a lane colored by its term, and
+// messages are arrows. This file handles zooming, panning and selection.
 
 import { el, muted, panelHead, setText } from "../core/dom.js";
 import { keyButton } from "../core/shortcuts.js";
 import { nodeNames } from "../core/roles.js";
 import { clamp, formatCount } from "../core/time.js";
-import { createAxis, buildScene } from "../core/lanes.js";
-import { themeColor, fillCircle, CanvasBox, sizeOf } from "../core/paint.js";
+import { buildScene, createAxis } from "../core/lanes.js";
+import { CanvasBox, fillCircle, sizeOf, themeColor } from "../core/paint.js";
 import { themeName } from "../core/theme.js";
 import { NODES_SHOWN } from "./cluster.js";
 import {
@@ -27,7 +28,7 @@ export class SpaceTimeView extends HTMLElement {
     this.picture = new CanvasBox("space–time diagram");
     this.legend = muted();
     this.span = SPAN_FIRST_US;
-    /** @type {number|null} the left edge, µs; null: it follows the cursor */
+    /** The time at the left edge in µs, or null to follow the cursor. @type {number|null} */
     this.start = null;
     this.steps = false;
     this.cursor = -1;
@@ -94,7 +95,10 @@ export class SpaceTimeView extends HTMLElement {
     this.onMove();
   }
 
-  /** @param {number} factor */
+  /**
+   * Multiplies the visible time span by `factor`.
+   * @param {number} factor
+   */
   zoom(factor) {
     const before = this.span;
     this.span = clamp(this.span * factor, SPAN_MIN_US, SPAN_MAX_US);
@@ -102,7 +106,7 @@ export class SpaceTimeView extends HTMLElement {
     this.#invalidate();
   }
 
-  /** @param {number} fraction of the window */
+  /** @param {number} fraction The distance as a fraction of the visible time span. */
   pan(fraction) {
     if (this.start !== null) this.start += fraction * this.span;
     this.#invalidate();
@@ -120,7 +124,8 @@ export class SpaceTimeView extends HTMLElement {
   }
 
   /**
-   * The left edge: it stays where it is while the cursor is in view.
+   * Updates and returns the time at the left edge. While paused, the edge moves only if the cursor
+   * has moved out of view.
    * @param {Store} store
    */
   #leftEdge(store) {
@@ -136,7 +141,7 @@ export class SpaceTimeView extends HTMLElement {
   }
 
   /**
-   * The window, as a link carries it: how long, from when (0: it follows), in which steps.
+   * The state saved in links: the span, the start (0 to follow the cursor), and 1 for even spacing.
    * @returns {(number|undefined)[]}
    */
   get viewState() {
@@ -163,7 +168,7 @@ export class SpaceTimeView extends HTMLElement {
     const names = nodeNames(store.shownState).slice(0, NODES_SHOWN);
     const scene = buildScene(store, start, start + this.span, names);
     if (scene.missing >= 0 && store.phase.name === "live") {
-      // Drawn again when the events have come.
+      // Clear the key, so that the diagram is redrawn when the missing events arrive.
       this.key = "";
       void store.refetch(scene.missing, 1000);
     }
@@ -231,7 +236,7 @@ export class SpaceTimeView extends HTMLElement {
       this.marks.push({ x, y, n: dot.n });
     }
     context.globalAlpha = 1;
-    // Leaders first: where there is no room for all words, the less important ones go.
+    // Place the labels of new leaders first, because a label that would overlap another is dropped.
     const named = scene.dots.filter((dot) => dot.label !== "" && !faded(dot));
     named.sort((a, b) => Number(/^leader/.test(b.label)) - Number(/^leader/.test(a.label)));
     /** @type {[number, number, number][]} */
@@ -239,7 +244,7 @@ export class SpaceTimeView extends HTMLElement {
     for (const dot of named) {
       const { width } = context.measureText(dot.label);
       const at = axis(dot.at, dot.n);
-      // Left of the dot where the picture ends before the words do.
+      // Put the label left of the dot if it would extend past the right edge.
       const x = at + width + 10 > this.picture.width - 10 ? at - width - 8 : at + 6;
       const end = x + width + 8;
       if (taken.some(([on, from, to]) => on === dot.lane && x < to && end > from)) continue;

@@ -1,17 +1,20 @@
-// The strokes of the space–time diagram.
+// The canvas painting functions of the space–time diagram. In all of them, `axis` maps an event's
+// time and ordinal to x, and `lane` maps a lane index to y.
 
-import { themeColor, FONT, termFill, ticks } from "../core/paint.js";
+import { FONT, termFill, themeColor, ticks } from "../core/paint.js";
 import { sanitize } from "../core/sanitize.js";
 import { clamp } from "../core/time.js";
 
 export const LEFT = 62;
 export const TOP = 22;
 export const BOTTOM = 22;
-/** Farther outside than any picture is wide. */
+/** Lines are clipped at this x coordinate, which is beyond the width of any canvas. */
 const CLIP_PX = 9999;
 
 /** @typedef {import("../core/lanes.js").Scene} Scene */
-/** @typedef {{x: number, y: number, n: number}} Mark where an event is on the picture, px */
+/**
+ * @typedef {{x: number, y: number, n: number}} Mark The clickable position of an event, in pixels.
+ */
 
 /**
  * @param {CanvasRenderingContext2D} context
@@ -31,7 +34,7 @@ export function paintNames(context, names, lane) {
  * @param {number} span
  * @param {(us: number, n: number) => number} axis
  * @param {number} height
- * @param {number} zero
+ * @param {number} zero The time in µs that is labeled 0.
  */
 export function paintTicks(context, start, span, axis, height, zero) {
   const digits = span < 20_000 ? 4 : span < 2e6 ? 2 : 1;
@@ -86,35 +89,35 @@ export function paintBars(context, scene, axis, lane) {
 }
 
 /**
- * Many arrows are drawn as few paths: a browser without a graphics card fills those in a third of
- * the time, if their lines are plain and no wider than a pixel.
+ * Paints the messages and returns their clickable positions. Dense arrows are batched into a few
+ * paths of plain one-pixel lines, which a browser without a GPU paints in a third of the time.
  * @param {CanvasRenderingContext2D} context
  * @param {import("../core/store.js").Store} store
  * @param {import("../core/lanes.js").Arrow[]} arrows
  * @param {(us: number, n: number) => number} axis
  * @param {(lane: number) => number} lane
- * @param {Set<number>} chain the event at the cursor and its causes
+ * @param {Set<number>} chain The ordinals of the selected event and its causes.
  * @returns {Mark[]}
  */
 export function paintArrows(context, store, arrows, axis, lane, chain) {
-  // Nobody could tell heads and dashes apart where an arrow has less than two pixels.
+  // With less than two pixels per arrow, heads and dashes would be indistinguishable.
   const many = arrows.length * 2 > context.canvas.width;
   /** @type {Record<string, [path: Path2D, ink: string, alpha: number]>} */
   const paths = {};
-  /** @type {(() => void)[]} what is drawn by itself, above those */
+  /** Functions that paint individual arrows on top of the batched paths. @type {(() => void)[]} */
   const above = [];
   /** @type {Mark[]} */
   const marks = [];
   for (const arrow of arrows) {
     const [x1, y1] = [axis(arrow.sentAt, arrow.sent), lane(arrow.from)];
-    // A lost message ends on its way.
+    // A dropped message ends about halfway.
     const part = arrow.lost ? 0.55 : 1;
     const x2 = x1 + Math.max(axis(arrow.endAt, arrow.end) - x1, 0) * part;
     const y2 = y1 + (lane(arrow.to) - y1) * part;
     marks.push({ x: x1, y: y1, n: arrow.sent }, { x: x2, y: y2, n: arrow.end },
       { x: (x1 + x2) / 2, y: (y1 + y2) / 2, n: arrow.sent });
     const inChain = chain.has(arrow.sent) && chain.has(arrow.end);
-    // All but the causes fade most, then what is yet to come, then heartbeats.
+    // Arrows outside the causal chain fade most, then those after the cursor, then heartbeats.
     const faded = store.onlyCauses && !inChain;
     const alpha = faded ? 0.08 : arrow.sent >= store.cursorEnd ? 0.3 : arrow.routine ? 0.55 : 1;
     const color = themeColor(arrow.lost ? "bad" : arrow.routine ? "edge"
@@ -125,7 +128,7 @@ export function paintArrows(context, store, arrows, axis, lane, chain) {
       context.strokeStyle = context.fillStyle = color;
       context.globalAlpha = alpha;
       context.lineWidth = inChain ? 3 : arrow.routine ? 1 : 1.5;
-      // Short dashes take as long as all else: few long ones.
+      // Replies use long dashes, because many short ones take as long to paint as everything else.
       context.setLineDash(arrow.lost ? [2, 3] : arrow.reply ? [12, 6] : []);
       line(context, x1, y1, x2, y2);
       context.setLineDash([]);
@@ -171,7 +174,7 @@ function cross(context, x, y) {
 }
 
 /**
- * Text on a ground of its own, so that lines behind it do not cross it out.
+ * Paints text on a background, so that the lines behind it do not obscure it.
  * @param {CanvasRenderingContext2D} context
  * @param {string} text
  * @param {number} x
@@ -201,8 +204,8 @@ export function line(context, x1, y1, x2, y2) {
 }
 
 /**
- * Adds a line that is cut off far outside: where a clock jumped, a message lasts for hours, and a
- * browser lays every dash of such a line, for seconds.
+ * Adds a line, clipped to ±CLIP_PX. After a clock jump a message can span hours, and the browser
+ * would spend seconds computing the dashes of the full line.
  * @param {CanvasRenderingContext2D|Path2D} path
  * @param {number} x1
  * @param {number} y1

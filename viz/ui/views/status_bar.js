@@ -1,5 +1,5 @@
-// The top line says what is shown: a live cluster, files, or a moment of the past and the way back.
-// Below it, only when there is a reason: vizor is gone, or something could not be done.
+// The status bar, which names the data source (a live cluster, a recording or files) or the past
+// time being viewed, and the banner below it for connection problems and notices.
 
 import { byId, el, setAttribute, setText } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
@@ -15,7 +15,7 @@ const PHASE_LABELS = { live: "live", connecting: "connecting", lost: "not connec
   refused: "not connected", file: "a file" };
 
 /**
- * "21:25:45.50"
+ * Formats local time as "21:25:45.50".
  * @param {number} us
  */
 function formatCursorTime(us) {
@@ -29,7 +29,6 @@ function bannerText({ phase, notice }) {
   return notice;
 }
 
-/** The top line and the one below it. */
 export class StatusBar {
   constructor() {
     this.text = el("span");
@@ -37,7 +36,7 @@ export class StatusBar {
     this.back = el("button", { "aria-keyshortcuts": "l" });
     const label = el("span", { class: "words" }, "Viewing ");
     this.past = el("span", { role: "status" }, label, this.time);
-    // Leads to the page without what was chosen on it: it is loaded anew.
+    // This link reloads the UI without a fragment, which closes the opened files.
     this.close = el("a", { class: "close", hidden: true, title: "back to the cluster" }, "Close");
     this.close.href = location.pathname;
     byId("source").append(el("i"), this.text);

@@ -1,11 +1,11 @@
-// Where the views stand around the moment: what a link carries besides it, so that whoever opens it
-// sees the same.
+// Saves the state of the advanced views in the URL and restores it, so that a shared link shows the
+// same event, filter, zoom and scroll position.
 
 import { idOf } from "../core/causes.js";
 import { isAdvanced } from "../core/view_registry.js";
 import { writeHash } from "../core/url.js";
 
-/** The address follows when nothing more was chosen for this long. */
+/** The URL is updated once the state has not changed for this long. */
 const URL_DEBOUNCE_MS = 200;
 
 /**
@@ -18,7 +18,11 @@ const URL_DEBOUNCE_MS = 200;
 export function createUrlSync(store, events, spacetime, grid, keyvalues) {
   let timer = 0;
   const cancelUrlUpdate = () => clearTimeout(timer);
-  /** @param {boolean} includeCursor with the moment, also while the page follows */
+  /**
+   * Returns the URL fragment for the current state.
+   * @param {boolean} includeCursor Whether to link to the event at the cursor even if none is
+   *   selected.
+   */
   const buildHash = (includeCursor) => {
     const n = includeCursor ? store.cursor : store.selected;
     const event = n >= 0 ? store.payloads.peek(n) : undefined;
@@ -30,10 +34,12 @@ export function createUrlSync(store, events, spacetime, grid, keyvalues) {
   };
   return {
     buildHash,
-    /** The address stays as it is. */
+    /** Cancels a pending update of the URL. */
     cancelUrlUpdate,
 
-    /** Not at once: an address takes the browser milliseconds, and it takes only so many. */
+    /**
+     * Updates the URL after a delay, because history updates are slow and browsers rate-limit them.
+     */
     scheduleUrlUpdate() {
       cancelUrlUpdate();
       timer = setTimeout(() => {
@@ -45,8 +51,8 @@ export function createUrlSync(store, events, spacetime, grid, keyvalues) {
     },
 
     /**
-     * The moment is chosen: the views go where they stood.
-     * @param {number[]} look as a link has it
+     * Restores the zoom and scroll positions. Call it after the linked event has been selected.
+     * @param {number[]} viewState The numbers that buildHash() saved.
      */
     restore([open, causes, offset = 0, span, start, steps, first]) {
       if (store.selected < 0 || !span) return;
