@@ -45,10 +45,12 @@ class Job:
 
 @dataclasses.dataclass
 class Suite:
+    """A named group of jobs, with the packages and build targets that the jobs need."""
+
     name: str
     tier: str
     description: str
-    jobs: typing.Callable  # takes the build folder and returns a list of Job
+    jobs: typing.Callable  # takes the build directory and returns a list of Job
     packages: tuple = ()  # groups of scripts/install-deps.sh
     preset: str = ""  # the CMake preset whose build the jobs use, if not the one of --preset
     targets: tuple = ("graftd",)
@@ -56,6 +58,8 @@ class Suite:
 
 @dataclasses.dataclass
 class Result:
+    """The outcome of one job. The counts are test cases."""
+
     name: str
     seconds: float
     output: str
@@ -65,7 +69,7 @@ class Result:
 
 
 def ctest_jobs(label):
-    """The tests that the CMakeLists.txt files under test/ define with this label."""
+    """Returns a Suite.jobs function for the CTest tests that have this label."""
     def jobs(build):
         listing = subprocess.run(["ctest", "--show-only=json-v1", "-L", f"^{label}$"], cwd=build,
                                  capture_output=True, check=True).stdout
@@ -87,7 +91,7 @@ def unit_jobs(build):
 
 
 def slow_unit_jobs(build):
-    """The test cases that are marked with doctest::test_suite("slow")."""
+    """Returns jobs for the test cases that are marked with doctest::test_suite("slow")."""
     def has_slow_cases(job):
         listing = subprocess.run([*job.command, "--list-test-suites"], capture_output=True, check=True)
         return b"slow" in listing.stdout.splitlines()
@@ -95,8 +99,9 @@ def slow_unit_jobs(build):
             for job in ctest_jobs("unit")(build) if has_slow_cases(job)]
 
 
-def command(name, *words, **options):
-    return lambda build: [Job(name, list(words), **options)]
+def command(name, *arguments, **options):
+    """Returns a Suite.jobs function for a suite that consists of one command."""
+    return lambda build: [Job(name, list(arguments), **options)]
 
 
 def lint_jobs(build):
@@ -104,7 +109,7 @@ def lint_jobs(build):
                 for name in ("lint", "lint_test", "check-reliability", "check-reliability_test")}
     commands["docs_links_and_flags"] = ["test/docs/run.py", "--graftd", build / "graftd", "links", "flags"]
     commands["run_test"] = ["test/run_test.py"]
-    return [Job(name, words, exclusive=False) for name, words in commands.items()] + ctest_jobs("lint")(build)
+    return [Job(name, argv, exclusive=False) for name, argv in commands.items()] + ctest_jobs("lint")(build)
 
 
 def static_jobs(_build):
@@ -122,8 +127,8 @@ def timing_jobs(_build):
             Job("timings_ui", ["viz/ui/test/run.sh", "goals", "frames", "live"], environment=measured)]
 
 
-def program_jobs(name, *words):
-    return command(name, "test/compat/with-tools.sh", *words)
+def compat_jobs(name, *arguments):
+    return command(name, "test/compat/with-tools.sh", *arguments)
 
 
 ALL = ("all",)
@@ -152,12 +157,12 @@ SUITES = [
                   environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",)),
     Suite("timings", "full", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
     Suite("kubernetes", "full", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
-          program_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
+          compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
     Suite("patroni", "full", "Patroni on graftd",
-          program_jobs("patroni", "test/compat/patroni_cluster.py"), ("programs",)),
+          compat_jobs("patroni", "test/compat/patroni_cluster.py"), ("programs",)),
     Suite("libraries", "full", "etcd client libraries for Python and Node.js",
-          program_jobs("libraries", "test/compat/libraries.py"), ("programs",)),
-    Suite("docker", "full", "the images and scripts on a real Docker engine (needs root)",
+          compat_jobs("libraries", "test/compat/libraries.py"), ("programs",)),
+    Suite("docker", "full", "the images and scripts on a real Docker daemon (needs root)",
           command("docker", "test/docker/run.py"), ("machines",)),
     Suite("package", "full", "the Debian package on fresh systems (needs root)",
           command("package", "test/package/run.py"), ("machines",)),
@@ -189,8 +194,8 @@ def count_cases(output, exit_code):
         passed, failed, skipped = (int(number or 0) for number in totals[-1])
     else:
         # The totals of Node.js's test runner, which may have run several times.
-        passed, failed, skipped = (sum(map(int, re.findall(rf"^[#ℹ] {word} (\d+)$", output, re.M)))
-                                   for word in ("pass", "fail", "skipped"))
+        passed, failed, skipped = (sum(map(int, re.findall(rf"^[#ℹ] {outcome} (\d+)$", output, re.M)))
+                                   for outcome in ("pass", "fail", "skipped"))
     if exit_code == EXIT_SKIPPED:
         return passed, failed, max(skipped, 1)
     if exit_code != 0:
@@ -226,14 +231,15 @@ def run_job(job, build):
     if seconds >= job.timeout_s:
         output += f"\nThe job was killed after its time limit of {job.timeout_s:.0f} s.\n"
     result = Result(job.name, seconds, output, *count_cases(output, exit_code))
-    verdict = "FAILED" if result.failed else "ok" if result.passed else "skipped"
+    status = "FAILED" if result.failed else "ok" if result.passed else "skipped"
     # One write, because several jobs may finish at once.
-    sys.stdout.write(f"{verdict:8}{job.name} ({seconds:.1f} s, {summary([result])})\n")
+    sys.stdout.write(f"{status:8}{job.name} ({seconds:.1f} s, {summary([result])})\n")
     sys.stdout.flush()
     return result
 
 
 def run_jobs(jobs, build):
+    """Runs the non-exclusive jobs in parallel, then the exclusive ones one at a time."""
     with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
         results = list(pool.map(lambda job: run_job(job, build),
                                 [job for job in jobs if not job.exclusive]))
@@ -276,8 +282,8 @@ def run_suites(suites, preset, begin):
 
 
 def summary(results):
-    return ", ".join(f"{sum(getattr(result, word) for result in results)} {word}"
-                     for word in ("passed", "failed", "skipped"))
+    return ", ".join(f"{sum(getattr(result, outcome) for result in results)} {outcome}"
+                     for outcome in ("passed", "failed", "skipped"))
 
 
 def report(results, begin):

@@ -1,4 +1,4 @@
-"""Three nodes of graftd or of etcd on loopback, with the same handles: for comparing the two."""
+"""Runs graftd and etcd clusters on loopback behind a common interface, for the benchmarks."""
 
 import base64
 import json
@@ -15,27 +15,34 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from harness import Ports, graftd, wait_until  # noqa: E402
 
 PROGRAM = graftd()
-START_S = 30
+START_TIMEOUT_S = 30
 
 
-def ask(url, body=None, timeout=2):
+def request_json(url, body=None, timeout=2):
+    """Sends a GET request, or a POST request if `body` is given, and returns the parsed JSON response."""
     data = None if body is None else json.dumps(body).encode()
-    with urllib.request.urlopen(urllib.request.Request(url, data=data), timeout=timeout) as answer:
-        return json.loads(answer.read() or b"{}")
+    with urllib.request.urlopen(urllib.request.Request(url, data=data), timeout=timeout) as response:
+        return json.loads(response.read() or b"{}")
 
 
-def encoded(text):
+def base64_text(text):
     return base64.b64encode(text.encode()).decode()
 
 
 def cpu_s_of(process):
+    """Returns the user and system CPU seconds of /proc/`process`, which is a PID or "PID/task/TID"."""
     with open(f"/proc/{process}/stat", encoding="ascii") as stat:
         fields = stat.read().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 class Cluster:
-    """What both have in common; a node is known by its number."""
+    """A context manager that starts the nodes and waits for a leader. Nodes are identified by index.
+
+    A subclass provides: `api`, the value for `graftd client bench -api`; start(node), which returns
+    when the node is ready; and find_leader(), which returns (node,) or None, so that node 0 is a true
+    value.
+    """
 
     def __init__(self, name, count=3):
         self.name = name
@@ -62,10 +69,10 @@ class Cluster:
         self.processes[node] = subprocess.Popen(command, stdin=subprocess.DEVNULL,
                                                 stdout=self.logs[node], stderr=self.logs[node])
 
-    def kill(self, node, how):
+    def kill(self, node, signal_number):
         process = self.processes[node]
         if process:
-            process.send_signal(how)
+            process.send_signal(signal_number)
             process.wait()
         self.processes[node] = None
 
@@ -83,10 +90,10 @@ class Cluster:
         return [node for node, process in enumerate(self.processes) if process]
 
     def leader(self):
-        return wait_until(f"{self.name}: a leader", self.find_leader, START_S)[0]
+        return wait_until(f"{self.name}: a leader", self.find_leader, START_TIMEOUT_S)[0]
 
     def resident_mb(self):
-        """Of the node that needs most."""
+        """Returns the largest resident set size of any node, in MiB."""
         sizes = []
         for node in self.running():
             with open(f"/proc/{self.processes[node].pid}/status", encoding="ascii") as status:
@@ -94,23 +101,23 @@ class Cluster:
         return max(sizes) / 1024
 
     def cpu_s(self):
-        """User and system time of all nodes."""
+        """Returns the total user and system CPU seconds of the running nodes."""
         return sum(cpu_s_of(self.processes[node].pid) for node in self.running())
 
     def loop_cpu_s(self, node):
-        """The same of a node's first thread."""
+        """Returns the CPU seconds of a node's main thread, which runs the replica loop."""
         pid = self.processes[node].pid
         return cpu_s_of(f"{pid}/task/{pid}")
 
-    def await_rest(self, seconds):
-        """Until the nodes have done next to nothing for so long."""
+    def wait_idle(self, seconds):
+        """Waits until the nodes have been nearly idle for `seconds`."""
         before = float("-inf")
         while (now := self.cpu_s()) > before + 0.015 + seconds / 50:
             before = now
             time.sleep(seconds)
 
     def disk_bytes(self):
-        """Of one node."""
+        """Returns the disk space that node 0's data directory occupies."""
         total = 0
         for path, _, files in os.walk(self.data(0)):
             total += sum(os.stat(os.path.join(path, name)).st_blocks * 512 for name in files)
@@ -122,7 +129,7 @@ class Graftd(Cluster):
 
     @staticmethod
     def range_script(prefix):
-        """For wrk, in Lua: read the keys that begin so."""
+        """Returns a Lua script for wrk that reads all keys with this prefix."""
         return f"wrk.path = '/v1/kv?prefix={prefix}'\n"
 
     def __init__(self, program, *flags, name="graftd", count=3):
@@ -136,10 +143,10 @@ class Graftd(Cluster):
         self.spawn(node, [self.program, "node", "-id", f"node{node}", "-haddr",
                           self.endpoint(node), "-raddr", f"127.0.0.1:{self.raft[node]}", *join,
                           *self.flags, self.data(node)])
-        wait_until(f"graftd node{node} ready", lambda: self.is_ready(node), START_S)
+        wait_until(f"graftd node{node} ready", lambda: self.is_ready(node), START_TIMEOUT_S)
 
     def add(self):
-        """One more node; its number."""
+        """Starts one more node and returns its index."""
         node = len(self.http)
         self.http.append(Ports.allocate())
         self.raft.append(Ports.allocate())
@@ -149,14 +156,14 @@ class Graftd(Cluster):
         return node
 
     def is_voter(self, node):
-        members = ask(f"http://{self.endpoint(self.leader())}/v1/members")["members"]
+        members = request_json(f"http://{self.endpoint(self.leader())}/v1/members")["members"]
         return any(member["id"] == f"node{node}" and member["role"] == "voter"
                    for member in members)
 
-    def unsaved(self):
-        """Entries that the state on the disk lacks, on the node that lacks most."""
-        reports = [ask(f"http://{self.endpoint(node)}/v1/status") for node in self.running()]
-        return max(report["applied_index"] - report["snapshot_index"] for report in reports)
+    def entries_since_snapshot(self):
+        """Returns the largest number of applied entries that any node's snapshot does not cover."""
+        statuses = [request_json(f"http://{self.endpoint(node)}/v1/status") for node in self.running()]
+        return max(status["applied_index"] - status["snapshot_index"] for status in statuses)
 
     def is_ready(self, node):
         try:
@@ -168,7 +175,7 @@ class Graftd(Cluster):
     def find_leader(self):
         for node in self.running():
             try:
-                status = ask(f"http://{self.endpoint(node)}/v1/status")
+                status = request_json(f"http://{self.endpoint(node)}/v1/status")
             except OSError:
                 continue
             if status["role"] == "leader":
@@ -182,7 +189,7 @@ class Etcd(Cluster):
     @staticmethod
     def range_script(prefix):
         end = prefix[:-1] + chr(ord(prefix[-1]) + 1)
-        body = json.dumps({"key": encoded(prefix), "range_end": encoded(end)})
+        body = json.dumps({"key": base64_text(prefix), "range_end": base64_text(end)})
         return f"wrk.method = 'POST'; wrk.path = '/v3/kv/range'; wrk.body = '{body}'\n"
 
     def __init__(self):
@@ -205,11 +212,11 @@ class Etcd(Cluster):
 
     def start(self, node):
         self.launch(node)
-        wait_until(f"etcd node{node} ready", lambda: self.status(node), START_S)
+        wait_until(f"etcd node{node} ready", lambda: self.status(node), START_TIMEOUT_S)
 
     def status(self, node):
         try:
-            return ask(f"http://{self.endpoint(node)}/v3/maintenance/status", {})
+            return request_json(f"http://{self.endpoint(node)}/v3/maintenance/status", {})
         except (OSError, ValueError):
             return None
 

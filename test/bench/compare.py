@@ -1,17 +1,20 @@
 #!/usr/bin/env python3
-"""graftd beside etcd on this machine: the same generator, rounds in turn, medians, one table.
+"""Benchmarks graftd against etcd on this machine and prints a table of medians.
+
+Both systems get the same load generator, in alternating rounds.
 
 Usage: scripts/bench.sh [--rounds N] [--seconds N] [--only PART[,PART]] [--write]
-  --rounds N    of each line (default 3)
-  --seconds N   that a round measures, after one second of warming up (default 5)
-  --only PART   of machine, rates, values, ranges, gaps, memory, keys, snapshots, idle, trace,
-                watches, leases, backup, grpc, tls; else all
-  --write       the table goes into docs/reference/performance.md as well
-The part grpc needs etcd's own tool `benchmark`, named by ETCD_BENCHMARK.
+  --rounds N    rounds per measurement (default 3)
+  --seconds N   duration of a round, after one second of warm-up (default 5)
+  --only PART   run only these parts: machine, rates, values, ranges, gaps, memory, keys, snapshots,
+                idle, trace, watches, leases, backup, grpc, tls (default: all)
+  --write       also write the table to docs/reference/performance.md
+The grpc part needs etcd's `benchmark` tool; set ETCD_BENCHMARK to its path.
 
    or: scripts/bench.sh --beside PATH [--beside PATH] [--rounds N] [--seconds N] [--only PART[,PART]]
-Beside other builds of graftd instead: 36 rounds of 0.15 s, four minutes for two of them.
-  --only PART   of puts, gets, keys; else the first two
+Compares this build with other builds of graftd instead. The default is 36 rounds of 0.15 s, which takes
+four minutes for two builds.
+  --only PART   run only these parts: puts, gets, keys (default: puts,gets)
 """
 
 import argparse
@@ -28,7 +31,7 @@ import compare_builds
 import clusters
 import etcd_benchmark
 import large
-import secured
+import tls_overhead
 from clusters import PROGRAM
 from harness import REPOSITORY, Vizor, wait_until
 from loads import SteadyWrites, bench, fill, no_errors, wrk
@@ -41,7 +44,7 @@ def connection_count(number):
 
 
 class Table:
-    """Rows in the order in which they came: name, graftd, etcd, ratio."""
+    """Collects and prints result rows: name, graftd's value, etcd's value and their ratio."""
 
     def __init__(self):
         self.rows = []
@@ -59,39 +62,47 @@ class Table:
 
 
 class Comparison:
+    """Runs the benchmarks. Each name in PARTS is a method that adds rows to `table`."""
+
     def __init__(self, options):
         self.options = options
         self.table = Table()
 
-    def both(self, measure):
-        """Rounds in turn; for each system the median of each figure that `measure` returns."""
-        figures = {"graftd": [], "etcd": []}
+    def measure_both(self, measure):
+        """Runs `measure(cluster)`, which returns a tuple, on graftd and etcd in alternating rounds.
+
+        Returns [graftd's medians, etcd's medians].
+        """
+        results = {"graftd": [], "etcd": []}
         with clusters.Graftd(PROGRAM) as graftd, clusters.Etcd() as etcd:
             for _ in range(self.options.rounds):
                 for cluster in (graftd, etcd):
-                    figures[cluster.name].append(measure(cluster))
+                    results[cluster.name].append(measure(cluster))
         return [tuple(statistics.median(column) for column in zip(*rounds))
-                for rounds in (figures["graftd"], figures["etcd"])]
+                for rounds in (results["graftd"], results["etcd"])]
 
-    def load(self, kind, follower=False, **flags):
-        """A measure of one kind of work: requests a second, p50 and p99 in milliseconds."""
+    def load_measurement(self, kind, follower=False, **flags):
+        """Returns a function that measures (requests per second, p50 in ms, p99 in ms) on a cluster.
+
+        `kind` is "reads" or "writes". The keyword arguments become flags of `graftd client bench`.
+        """
         def measure(cluster):
             node = cluster.followers()[0] if follower else cluster.leader()
-            words = [word for name, value in flags.items()
-                     for word in ("-" + name.replace("_", "-"), value)]
+            arguments = [argument for name, value in flags.items()
+                         for argument in ("-" + name.replace("_", "-"), value)]
             report = no_errors(bench(cluster, [cluster.endpoint(node)], "-duration",
-                                     f"{self.options.seconds}s", *words))
-            return tuple(report[kind][part] / scale for part, scale in
+                                     f"{self.options.seconds}s", *arguments))
+            return tuple(report[kind][field] / scale for field, scale in
                          (("per_second", 1), ("p50_us", 1000), ("p99_us", 1000)))
         return measure
 
-    def rate_rows(self, name, measure):
-        ours, theirs = self.both(measure)
+    def add_rate_rows(self, name, measure):
+        ours, theirs = self.measure_both(measure)
         self.table.add(name + ", per second", ours[0], theirs[0])
         self.table.add(name + ", p50", ours[1], theirs[1], " ms", 2)
         self.table.add(name + ", p99", ours[2], theirs[2], " ms", 2)
 
-    # ---- the parts ----
+    # ---- Parts ----
 
     def machine(self):
         with tempfile.NamedTemporaryFile(dir=REPOSITORY) as file:
@@ -107,25 +118,25 @@ class Comparison:
 
     def rates(self):
         for connections in (1, 16, 64, 256):
-            self.rate_rows(f"put, {connection_count(connections)}",
-                           self.load("writes", connections=connections))
-        self.rate_rows("put through a follower, 64 connections",
-                       self.load("writes", follower=True, connections=64))
+            self.add_rate_rows(f"put, {connection_count(connections)}",
+                               self.load_measurement("writes", connections=connections))
+        self.add_rate_rows("put through a follower, 64 connections",
+                           self.load_measurement("writes", follower=True, connections=64))
         for connections in (1, 64, 256):
-            self.rate_rows(f"linearizable get, {connection_count(connections)}",
-                           self.load("reads", connections=connections, reads=100))
-        self.rate_rows("linearizable get through a follower, 64 connections",
-                       self.load("reads", follower=True, connections=64, reads=100))
+            self.add_rate_rows(f"linearizable get, {connection_count(connections)}",
+                               self.load_measurement("reads", connections=connections, reads=100))
+        self.add_rate_rows("linearizable get through a follower, 64 connections",
+                           self.load_measurement("reads", follower=True, connections=64, reads=100))
 
     def values(self):
         for size, name in ((1 << 10, "1 KiB"), (16 << 10, "16 KiB")):
-            self.rate_rows(f"put of {name}, 1,000 keys, 64 connections",
-                           self.load("writes", connections=64, value_size=size, keys=1000))
-        self.rate_rows("get with 10% puts mixed in, 64 connections",
-                       self.load("reads", connections=64, reads=90))
+            self.add_rate_rows(f"put of {name}, 1,000 keys, 64 connections",
+                               self.load_measurement("writes", connections=64, value_size=size, keys=1000))
+        self.add_rate_rows("get with 10% puts mixed in, 64 connections",
+                           self.load_measurement("reads", connections=64, reads=90))
 
     def ranges(self):
-        """All of 1,000 keys by one request, 16 at a time."""
+        """Measures range reads of 1,000 keys on 16 connections."""
         def measure(cluster):
             leader = cluster.endpoint(cluster.leader())
             fill(cluster, 1000)
@@ -134,41 +145,41 @@ class Comparison:
                 script.flush()
                 return (wrk(f"http://{leader}", "-c16", f"-d{self.options.seconds}", "-s",
                             script.name),)
-        (ours,), (theirs,) = self.both(measure)
+        (ours,), (theirs,) = self.measure_both(measure)
         self.table.add("a range of 1,000 keys, 16 connections, per second", ours, theirs)
 
-    def gap(self, how):
-        """The longest time without a write while the leader ends; in milliseconds."""
+    def outage_measurement(self, signal_number):
+        """Returns a function that signals the leader and measures the longest write outage in ms."""
         def measure(cluster):
             leader = cluster.leader()
             endpoints = [cluster.endpoint(node) for node in cluster.followers()]
-            ended = threading.Timer(2.5, cluster.kill, (leader, how))
-            ended.start()
+            killer = threading.Timer(2.5, cluster.kill, (leader, signal_number))
+            killer.start()
             report = bench(cluster, endpoints, "-connections", 16, "-duration", "6s")
-            ended.join()
+            killer.join()
             cluster.start(leader)
             return (report["longest_gap_us"] / 1000,)
         return measure
 
     def gaps(self):
         rounds, self.options.rounds = self.options.rounds, max(10, self.options.rounds)
-        for how, name in ((signal.SIGKILL, "kill -9"), (signal.SIGTERM, "SIGTERM")):
-            (ours,), (theirs,) = self.both(self.gap(how))
+        for signal_number, name in ((signal.SIGKILL, "kill -9"), (signal.SIGTERM, "SIGTERM")):
+            (ours,), (theirs,) = self.measure_both(self.outage_measurement(signal_number))
             self.table.add(f"write outage after {name} of the leader (median of "
                            f"{self.options.rounds})", ours, theirs, " ms")
         self.options.rounds = rounds
 
     def memory(self):
-        figures = []
+        results = []
         keys, writes, size = 100_000, 1_000_000, 100
-        for kind in (lambda: clusters.Graftd(PROGRAM), clusters.Etcd):
-            with kind() as cluster:
+        for make_cluster in (lambda: clusters.Graftd(PROGRAM), clusters.Etcd):
+            with make_cluster() as cluster:
                 before = cluster.cpu_s()
                 no_errors(bench(cluster, [cluster.endpoint(cluster.leader())], "-connections", 64,
                                 "-count", writes, "-keys", keys, "-value-size", size))
-                figures.append((cluster.resident_mb(), cluster.disk_bytes() / (keys * size),
+                results.append((cluster.resident_mb(), cluster.disk_bytes() / (keys * size),
                                 (cluster.cpu_s() - before) / writes * 1e6))
-        ours, theirs = figures
+        ours, theirs = results
         self.table.add("node memory after 1,000,000 puts to 100,000 keys", ours[0],
                        theirs[0], " MiB")
         self.table.add("disk bytes per byte of live values after those puts", ours[1],
@@ -176,14 +187,14 @@ class Comparison:
         self.table.add("CPU time per put, sum of three nodes", ours[2], theirs[2], " us")
 
     def idle(self):
-        figures = []
-        for kind in (lambda: clusters.Graftd(PROGRAM), clusters.Etcd):
-            with kind() as cluster:
-                time.sleep(3)  # until the start is over
+        results = []
+        for make_cluster in (lambda: clusters.Graftd(PROGRAM), clusters.Etcd):
+            with make_cluster() as cluster:
+                time.sleep(3)  # let startup work finish
                 before = cluster.cpu_s()
                 time.sleep(20)
-                figures.append((cluster.resident_mb(), (cluster.cpu_s() - before) / 3 / 20 * 100))
-        ours, theirs = figures
+                results.append((cluster.resident_mb(), (cluster.cpu_s() - before) / 3 / 20 * 100))
+        ours, theirs = results
         self.table.add("memory of an idle node", ours[0], theirs[0], " MiB", 1)
         self.table.add("CPU use of an idle node (100% is one core)", ours[1], theirs[1], " %", 2)
 
@@ -194,7 +205,7 @@ class Comparison:
             rates = []
             for keys in (few, many):
                 fill(cluster, keys, "-connections", 256)
-                time.sleep(3)  # a snapshot of them is no part of what is measured
+                time.sleep(3)  # keep the snapshot of these keys out of the measurement
                 rates.append(statistics.median(
                     no_errors(bench(cluster, leader, "-connections", 64, "-duration",
                                     f"{self.options.seconds}s", "-keys", keys))
@@ -208,10 +219,10 @@ class Comparison:
             cluster.start(node)
             self.table.add("restart until ready, 1,000,000 keys",
                            time.monotonic() - begin, unit=" s", digits=2)
-            self.join_row(cluster, many)
+            self.measure_join(cluster, many)
 
-    def join_row(self, cluster, keys):
-        """A fourth node, while 500 writes a second go on."""
+    def measure_join(self, cluster, keys):
+        """Measures how long a fourth node takes to become a voter under 500 writes per second."""
         with SteadyWrites(cluster, keys, 30) as writes:
             time.sleep(2)
             begin = time.monotonic()
@@ -223,7 +234,7 @@ class Comparison:
         self.table.add("put p99 during that join", writes.p99_ms(), unit=" ms", digits=2)
 
     def snapshots(self):
-        """The same writes beside snapshots and without any."""
+        """Compares the write latency with frequent snapshots and with none."""
         keys = 1_000_000
         p99 = {}
         never = ("-snapshot-interval", "1h", "-snapshot-bytes-max", 1 << 30)
@@ -232,7 +243,7 @@ class Comparison:
             with clusters.Graftd(PROGRAM, *map(str, flags)) as cluster:
                 fill(cluster, keys, "-connections", 256)
                 if flags is often:
-                    wait_until("the snapshots", lambda: cluster.unsaved() < 1000, 120, 0.2)
+                    wait_until("the snapshots", lambda: cluster.entries_since_snapshot() < 1000, 120, 0.2)
                 with SteadyWrites(cluster, keys, 20) as writes:
                     pass
             p99[kind] = writes.p99_ms()
@@ -242,7 +253,7 @@ class Comparison:
                        p99["snapshot every 4 s"] / p99["no snapshots"], digits=2)
 
     def trace(self):
-        """The same work with events off, at the default level, and all of them with a vizor."""
+        """Compares the write throughput with tracing off, at the default level, and full with vizor."""
         with tempfile.TemporaryDirectory() as directory, Vizor(directory) as vizor:
             kinds = {"off": ("-trace", "off"), "core": ("-events", "-"),
                      "full": ("-trace", "full", "-vizor", vizor.url)}
@@ -250,9 +261,9 @@ class Comparison:
             for _ in range(2 * self.options.rounds):
                 for kind, flags in kinds.items():
                     with clusters.Graftd(PROGRAM, *flags) as cluster:
-                        rates[kind].append(self.load("writes", connections=64)(cluster)[0])
+                        rates[kind].append(self.load_measurement("writes", connections=64)(cluster)[0])
         for kind in ("core", "full"):
-            # Round by round: the machine's speed swings more than the levels differ.
+            # Compare within each round: the machine's speed varies more than the levels differ.
             ratios = [rate / off for rate, off in zip(rates[kind], rates["off"])]
             self.table.add(f"put with trace {kind}, throughput relative to off",
                            statistics.median(ratios), digits=3)
@@ -267,7 +278,7 @@ class Comparison:
         large.backup(self.table, self.options)
 
     def tls(self):
-        secured.measure(self.table, self.options.rounds, self.options.seconds)
+        tls_overhead.measure(self.table, self.options.rounds, self.options.seconds)
 
     def grpc(self):
         etcd_benchmark.compare(self.table, self.options)
@@ -289,6 +300,7 @@ def versions():
 
 
 def write_report(text):
+    """Replaces the text between the table markers in docs/reference/performance.md."""
     with open(REPORT, encoding="utf-8") as file:
         report = file.read()
     begin, end = "<!-- table -->\n", "<!-- end of the table -->\n"
@@ -313,13 +325,13 @@ def main():
     options = parser.parse_args()
     parts = options.only.split(",")
     if unknown := set(parts) - set(known):
-        parser.error(f"there is no part {', '.join(unknown)}; there are {', '.join(known)}")
+        parser.error(f"unknown part {', '.join(unknown)}; the parts are {', '.join(known)}")
     if options.beside:
         compare_builds.compare(parts, options)
         return 0
     comparison = Comparison(options)
     print(versions())
-    print(f"  {'work':58} {'graftd':>14} {'etcd':>14} {'ratio':>7}")
+    print(f"  {'measurement':58} {'graftd':>14} {'etcd':>14} {'ratio':>7}")
     for part in parts:
         getattr(comparison, part)()
     if options.write:

@@ -5,13 +5,14 @@ import re
 import statistics
 import subprocess
 
-from clusters import PROGRAM, Etcd, Graftd, ask, encoded
+from clusters import PROGRAM, Etcd, Graftd, request_json, base64_text
 
-WORKS = {"put": ("put", "--key-size=8", "--key-space-size=10000", "--val-size=100"),
-         "range": ("range", "key", "--consistency=l")}
-# Clients, the connections that they share, and the requests of a round.
-CROWDS = ((1, 1, 1000), (64, 1, 15_000), (64, 8, 15_000), (64, 64, 15_000), (1000, 100, 20_000))
-FIGURES = (("per second", "", 0), ("p99", " ms", 1), ("CPU of the nodes", " us", 0),
+WORKLOADS = {"put": ("put", "--key-size=8", "--key-space-size=10000", "--val-size=100"),
+             "range": ("range", "key", "--consistency=l")}
+# (clients, connections that the clients share, requests per round)
+CONCURRENCY_LEVELS = ((1, 1, 1000), (64, 1, 15_000), (64, 8, 15_000), (64, 64, 15_000), (1000, 100, 20_000))
+# (name, unit, decimal places)
+METRICS = (("per second", "", 0), ("p99", " ms", 1), ("CPU of the nodes", " us", 0),
            ("CPU of the tool", " us", 0))
 
 
@@ -20,34 +21,34 @@ def children_cpu_s():
     return times.children_user + times.children_system
 
 
-def measure(cluster, work, clients, connections, total):
-    """The FIGURES of one round."""
-    nodes, tool = cluster.cpu_s(), children_cpu_s()
+def measure(cluster, workload, clients, connections, total):
+    """Runs one round and returns a value for each of METRICS. CPU times are per request."""
+    nodes_before, tool_before = cluster.cpu_s(), children_cpu_s()
     out = subprocess.run(
         [os.environ["ETCD_BENCHMARK"], f"--endpoints={cluster.endpoint(cluster.leader())}",
-         f"--clients={clients}", f"--conns={connections}", *work, f"--total={total}"],
+         f"--clients={clients}", f"--conns={connections}", *workload, f"--total={total}"],
         capture_output=True, text=True, check=True, timeout=300).stdout
     if "Error distribution" in out:
         raise RuntimeError(out)
     return (float(re.search(r"Requests/sec:\s+([\d.]+)", out).group(1)),
             float(re.search(r" 99% in ([\d.]+)", out).group(1)) * 1000,
-            (cluster.cpu_s() - nodes) / total * 1e6, (children_cpu_s() - tool) / total * 1e6)
+            (cluster.cpu_s() - nodes_before) / total * 1e6, (children_cpu_s() - tool_before) / total * 1e6)
 
 
 def compare(table, options):
     if "ETCD_BENCHMARK" not in os.environ:
-        print("  grpc is left out: ETCD_BENCHMARK does not name etcd's tool `benchmark`")
+        print("  skipping grpc: set ETCD_BENCHMARK to the path of etcd's `benchmark` tool")
         return
-    for crowd in CROWDS:
+    for level in CONCURRENCY_LEVELS:
         with Graftd(PROGRAM) as graftd, Etcd() as etcd:
             for cluster in (graftd, etcd):
-                ask(f"http://{cluster.endpoint(cluster.leader())}/v3/kv/put",
-                    {"key": encoded("key"), "value": encoded("x" * 100)})
-            for name, work in WORKS.items():
-                rounds = [[measure(cluster, work, *crowd) for cluster in (graftd, etcd)]
+                request_json(f"http://{cluster.endpoint(cluster.leader())}/v3/kv/put",
+                             {"key": base64_text("key"), "value": base64_text("x" * 100)})
+            for name, workload in WORKLOADS.items():
+                rounds = [[measure(cluster, workload, *level) for cluster in (graftd, etcd)]
                           for _ in range(options.rounds)]
-                for place, (figure, unit, digits) in enumerate(FIGURES):
-                    ours, theirs = (statistics.median(one[place] for one in side)
-                                    for side in zip(*rounds))
-                    table.add(f"gRPC {name}, {crowd[0]} clients on {crowd[1]}, {figure}",
+                for index, (metric, unit, digits) in enumerate(METRICS):
+                    ours, theirs = (statistics.median(result[index] for result in results)
+                                    for results in zip(*rounds))
+                    table.add(f"gRPC {name}, {level[0]} clients on {level[1]}, {metric}",
                               ours, theirs, unit, digits)

@@ -1,4 +1,4 @@
-"""The generators of load."""
+"""Wrappers around the load generators: `graftd client bench` and wrk."""
 
 import json
 import re
@@ -14,7 +14,7 @@ def bench_command(cluster, endpoints, *flags):
 
 
 def bench(cluster, endpoints, *flags):
-    """One run of the generator; its report."""
+    """Runs `graftd client bench` and returns its JSON report."""
     result = subprocess.run(bench_command(cluster, endpoints, *flags),
                             capture_output=True, text=True, check=False, timeout=900)
     if not result.stdout:
@@ -23,23 +23,26 @@ def bench(cluster, endpoints, *flags):
 
 
 def no_errors(report):
+    """Returns the report unchanged. Raises RuntimeError if any request failed."""
     if report["errors"]:
-        raise RuntimeError(f"errors in a row that must have none: {report['errors']}")
+        raise RuntimeError(f"requests failed during the measurement: {report['errors']}")
     return report
 
 
 def fill(cluster, keys, *flags):
-    """Writes each of so many keys once."""
+    """Writes each of `keys` keys once."""
     no_errors(bench(cluster, [cluster.endpoint(cluster.leader())], "-count", keys, "-keys", keys,
                     "-distribution", "sequential", *flags))
 
 
 class SteadyWrites:
-    """500 writes a second by the leader for so long, beside what the context does; it ends when
-    they end."""
+    """A context manager that sends 500 writes per second to the leader in the background.
+
+    Leaving the context waits until `seconds` have passed. p99_ms() is available after that.
+    """
 
     def __init__(self, cluster, keys, seconds):
-        self.work = threading.Thread(target=self.run, args=(cluster, keys, seconds))
+        self.thread = threading.Thread(target=self.run, args=(cluster, keys, seconds))
 
     def run(self, cluster, keys, seconds):
         self.report = bench(cluster, [cluster.endpoint(cluster.leader())], "-rate", 500,
@@ -47,18 +50,18 @@ class SteadyWrites:
 
     def __enter__(self):
         self.report = None
-        self.work.start()
+        self.thread.start()
         return self
 
     def __exit__(self, *_):
-        self.work.join()
+        self.thread.join()
 
     def p99_ms(self):
         return no_errors(self.report)["writes"]["p99_us"] / 1000
 
 
 def wrk(url, *flags):
-    """Requests a second, all of which were answered well."""
+    """Runs wrk and returns the requests per second. Raises RuntimeError if any request failed."""
     out = subprocess.run(["wrk", "-t1", *flags, url], capture_output=True, text=True,
                          check=True).stdout
     if "Non-2xx" in out or "Socket errors" in out:

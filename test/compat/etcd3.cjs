@@ -1,4 +1,5 @@
-// npm's etcd3 at the endpoint that libraries.py names.
+// Tests npm's etcd3 client against graftd: keys, watches, transactions, leases, locks and elections.
+// Usage: node etcd3.cjs HOST:PORT (run by libraries.py)
 
 const assert = require("node:assert/strict");
 const { once } = require("node:events");

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Two libraries for etcd do on graftd what their first examples do: keys, watches, leases, locks.
+"""Runs the basic operations of two etcd client libraries against graftd: keys, watches, leases and locks.
 
 Usage: test/compat/libraries.py
-Needs Debian's python3-etcd3gw, and npm's etcd3 where NODE_PATH leads. What is missing is skipped
-loudly, and the whole then ends with 77.
+Needs Debian's python3-etcd3gw, and npm's etcd3 in NODE_PATH. A missing library is skipped, and the exit
+code is then 77.
 """
 
 import importlib.util
@@ -18,18 +18,19 @@ from harness import Cluster  # noqa: E402
 
 
 def etcd3gw(port):
+    """Tests Python's etcd3gw, which uses the JSON gateway. Returns False if it is not installed."""
     if not importlib.util.find_spec("etcd3gw"):
         return False
     client = importlib.import_module("etcd3gw").client(host="127.0.0.1", port=port, timeout=10)
     assert len(client.members()) == 3
     revision = int(client.status()["header"]["revision"])
-    events, cancel = client.watch("colour", start_revision=revision + 1)
-    assert client.create("colour", "blue") and not client.create("colour", "red")
-    assert client.replace("colour", "blue", "green")
+    events, cancel = client.watch("color", start_revision=revision + 1)
+    assert client.create("color", "blue") and not client.create("color", "red")
+    assert client.replace("color", "blue", "green")
     assert [value for value, _ in client.get_prefix("col")] == [b"green"]
     assert [next(events)["kv"]["value"] for _ in range(2)] == [b"blue", b"green"]
     cancel()
-    assert client.delete("colour")
+    assert client.delete("color")
     lease = client.lease(ttl=30)
     client.put("held", "yes", lease)
     assert lease.refresh() == 30 and lease.keys() == [b"held"]
@@ -40,6 +41,7 @@ def etcd3gw(port):
 
 
 def etcd3(port):
+    """Tests Node.js's etcd3, which uses gRPC. Returns False if it is not installed."""
     if not shutil.which("node") or subprocess.run(["node", "-e", "require.resolve('etcd3')"],
                                                   capture_output=True, check=False).returncode:
         return False

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""Three of Patroni keep one primary through the death of graftd's leader and of their own.
+"""Runs three Patroni members on graftd and checks that there is never more than one primary.
+
+The primary must survive the loss of graftd's leader, and must be replaced when it is killed itself.
 
 Usage: test/compat/patroni_cluster.py
-Needs Debian's patroni, python3-etcd and postgresql; without them it says so loudly and ends with 77.
-Takes graftd from GRAFTD or build/release.
+Needs Debian's patroni, python3-etcd and postgresql, and exits with 77 (skipped) without them. Uses the
+graftd binary in $GRAFTD or build/release.
 """
 
 import contextlib
@@ -20,24 +22,24 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 from harness import Cluster, Ports, wait_until  # noqa: E402
 
-TOOLS = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=""))
-USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
+POSTGRES_BIN = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=""))
+USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL does not run as root
 TTL_S = 20
 
 
 class Patroni:
-    """With its PostgreSQL; a context manager."""
+    """A context manager that runs one Patroni member and its PostgreSQL server."""
 
     def __init__(self, name, cluster):
         self.name = name
         self.port = Ports.allocate()
-        self.folder = tempfile.mkdtemp(prefix="graftd-patroni-")
+        self.directory = tempfile.mkdtemp(prefix="graftd-patroni-")
         if USER:
-            shutil.chown(self.folder, USER)
-        with open(os.path.join(self.folder, "patroni.yml"), "w", encoding="utf-8") as file:
+            shutil.chown(self.directory, USER)
+        with open(os.path.join(self.directory, "patroni.yml"), "w", encoding="utf-8") as file:
             json.dump(self.settings(cluster), file)
-        with open(os.path.join(self.folder, "log"), "wb") as log:
-            self.process = subprocess.Popen(["patroni", "patroni.yml"], cwd=self.folder, user=USER,
+        with open(os.path.join(self.directory, "log"), "wb") as log:
+            self.process = subprocess.Popen(["patroni", "patroni.yml"], cwd=self.directory, user=USER,
                                             stdout=log, stderr=log)
 
     def settings(self, cluster):
@@ -46,10 +48,10 @@ class Patroni:
                 "restapi": {"listen": rest, "connect_address": rest}, "watchdog": {"mode": "off"},
                 "bootstrap": {"dcs": {"ttl": TTL_S, "loop_wait": 2, "retry_timeout": 6}},
                 "postgresql": {
-                    "listen": sql, "connect_address": sql, "bin_dir": TOOLS,
-                    "data_dir": os.path.join(self.folder, "data"),
-                    "pgpass": os.path.join(self.folder, "pgpass"),
-                    "parameters": {"unix_socket_directories": self.folder},
+                    "listen": sql, "connect_address": sql, "bin_dir": POSTGRES_BIN,
+                    "data_dir": os.path.join(self.directory, "data"),
+                    "pgpass": os.path.join(self.directory, "pgpass"),
+                    "parameters": {"unix_socket_directories": self.directory},
                     "authentication": {"superuser": {"username": "postgres"},
                                        "replication": {"username": "replicator"}}}}
 
@@ -59,37 +61,39 @@ class Patroni:
     def __exit__(self, kind, *_):
         self.kill()
         if kind is not None:
-            with open(os.path.join(self.folder, "log"), encoding="utf-8") as log:
+            with open(os.path.join(self.directory, "log"), encoding="utf-8") as log:
                 print(f"--- {self.name} ---\n{log.read()[-3000:]}")
-        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
 
     def kill(self):
-        """Both, and without a word to graftd: the lease has to run out."""
+        """Kills Patroni and PostgreSQL without revoking the lease, which therefore has to expire."""
         self.process.kill()
         self.process.wait()
         with contextlib.suppress(OSError), open(
-                os.path.join(self.folder, "data", "postmaster.pid"), encoding="utf-8") as file:
+                os.path.join(self.directory, "data", "postmaster.pid"), encoding="utf-8") as file:
             os.kill(int(file.readline()), signal.SIGQUIT)
 
     def sql(self, text):
-        return subprocess.run([os.path.join(TOOLS, "psql"), "-XAt", "-h", "127.0.0.1", "-p",
+        """Runs a statement with psql and returns its output, which is empty on an error."""
+        return subprocess.run([os.path.join(POSTGRES_BIN, "psql"), "-XAt", "-h", "127.0.0.1", "-p",
                                str(self.port), "-U", "postgres", "-c", text], text=True,
                               capture_output=True, timeout=20, check=False).stdout.strip()
 
 
 def primary_of(members):
-    found = [one for one in members if one.sql("select pg_is_in_recovery()") == "f"]
+    """Returns the primary, or None if there is none. Asserts that there is at most one."""
+    found = [member for member in members if member.sql("select pg_is_in_recovery()") == "f"]
     assert len(found) <= 1, "two primaries"
     return found[0] if found else None
 
 
-def await_rows(members, count):
-    wait_until(f"{count} rows on each", lambda: all(
-        one.sql("select count(*) from orders") == str(count) for one in members), 90, 0.5)
+def wait_for_rows(members, count):
+    wait_until(f"{count} rows on each member", lambda: all(
+        member.sql("select count(*) from orders") == str(count) for member in members), 90, 0.5)
 
 
 def main():
-    if not shutil.which("patroni") or not TOOLS:
+    if not shutil.which("patroni") or not POSTGRES_BIN:
         print("patroni: SKIPPED, NOTHING WAS TESTED: apt install patroni python3-etcd postgresql")
         return 77
     subprocess.run(["patroni", "--version"], check=True)
@@ -98,10 +102,10 @@ def main():
         members = [stack.enter_context(Patroni(f"pg{number}", cluster)) for number in range(3)]
         first = wait_until("a primary", lambda: primary_of(members), 60, 0.5)
         first.sql("create table orders as select 1")
-        await_rows(members, 1)
+        wait_for_rows(members, 1)
         cluster.wait_leader().kill()
-        end = time.monotonic() + TTL_S + 5
-        while time.monotonic() < end:
+        deadline = time.monotonic() + TTL_S + 5
+        while time.monotonic() < deadline:
             assert primary_of(members) is first
             time.sleep(0.5)
         print(f"{first.name} stayed primary for longer than its lease after graftd's leader died")
@@ -111,7 +115,7 @@ def main():
         second = wait_until("another primary", lambda: primary_of(members), 3 * TTL_S, 0.5)
         print(f"{second.name} took over {time.monotonic() - begin:.1f} s after {first.name} died")
         second.sql("insert into orders values (2)")
-        await_rows(members, 2)
+        wait_for_rows(members, 2)
         assert primary_of(members) is second
         assert cluster.client("get", "/service/shop/leader").stdout.decode().strip() == second.name
     print("patroni: passed")

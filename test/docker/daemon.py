@@ -1,4 +1,4 @@
-"""A Docker engine of one's own, in a network and mount namespace that vanish with it."""
+"""Runs a private Docker daemon in its own network and mount namespaces, which are removed with it."""
 
 import grp
 import json
@@ -10,15 +10,15 @@ import tempfile
 import time
 
 REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-START_S = 60
-NEEDED = ("dockerd", "docker", "unshare", "nsenter", "iptables", "ip")
+START_TIMEOUT_S = 60
+REQUIRED_TOOLS = ("dockerd", "docker", "unshare", "nsenter", "iptables", "ip")
 
 
-def why_impossible():
-    """A sentence when no engine can be started here, else nothing."""
+def skip_reason():
+    """Returns the reason why a Docker daemon cannot be started here, or "" if it can."""
     if os.geteuid() != 0:
-        return "starting an engine needs root"
-    missing = [tool for tool in NEEDED if not shutil.which(tool)]
+        return "starting a Docker daemon needs root"
+    missing = [tool for tool in REQUIRED_TOOLS if not shutil.which(tool)]
     if not any(group.gr_name == "docker" for group in grp.getgrall()):
         missing.append("the group docker")
     if missing:
@@ -27,27 +27,29 @@ def why_impossible():
 
 
 class Failed(Exception):
-    pass
+    """A command failed, which fails the test."""
 
 
-class Impossible(Exception):
-    """This machine lacks a privilege or a part of its kernel; nobody's fault."""
+class Unsupported(Exception):
+    """This machine lacks a privilege or kernel feature, so the test is skipped."""
 
 
-class Engine:
-    """dockerd on a socket in a temporary directory. Its bridges and firewall rules are in its own
-    network namespace, so that those of the machine stay as they are. /run/docker.sock is made once
-    and handed to each dockerd, as systemd does it: a container into which it is mounted still has
-    it after the engine was started again."""
+class DockerDaemon:
+    """A context manager that runs dockerd with its socket and data in a temporary directory.
+
+    Bridges and firewall rules are created in a separate network namespace, so the host's stay
+    unchanged. /run/docker.sock is created once and passed to each dockerd, as in systemd's socket
+    activation. A container that mounts the socket can therefore still use it after the daemon restarts.
+    """
 
     def __init__(self):
-        # Short: paths of sockets have 107 characters at most.
-        self.directory = tempfile.mkdtemp(prefix="graftd-engine-")
+        # Keep the name short: a socket path is limited to 107 characters.
+        self.directory = tempfile.mkdtemp(prefix="graftd-docker-")
         self.socket = os.path.join(self.directory, "docker.sock")
-        self.holder = None
-        self.activated = None
-        self.daemon = None
-        self.has_run = False
+        self.namespace_holder = None
+        self.listener = None
+        self.process = None
+        self.has_started = False
 
     def __enter__(self):
         try:
@@ -59,74 +61,78 @@ class Engine:
         return self
 
     def __exit__(self, kind, error, trace):
-        if self.daemon and self.daemon.poll() is None:
+        if self.process and self.process.poll() is None:
             ids = self.docker("ps", "-aq", check=False).split()
             if ids:
                 self.docker("rm", "-f", *ids, check=False)
         self.stop()
-        if self.activated:
-            self.activated.close()
-        if self.holder:
-            self.holder.kill()
-            self.holder.wait()
+        if self.listener:
+            self.listener.close()
+        if self.namespace_holder:
+            self.namespace_holder.kill()
+            self.namespace_holder.wait()
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def make_namespaces(self):
-        self.holder = subprocess.Popen(
+        self.namespace_holder = subprocess.Popen(
             ["unshare", "--net", "--mount", "sh", "-c",
              "ip link set lo up && mount -t tmpfs run /run && echo ready && exec sleep infinity"],
             stdout=subprocess.PIPE, stdin=subprocess.DEVNULL)
-        if self.holder.stdout.readline() != b"ready\n":
-            raise Impossible("no network and mount namespace can be made here")
-        self.activated = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        path = f"/proc/{self.holder.pid}/root/run/docker.sock"
-        self.activated.bind(path)
+        if self.namespace_holder.stdout.readline() != b"ready\n":
+            raise Unsupported("cannot create network and mount namespaces")
+        self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        path = f"/proc/{self.namespace_holder.pid}/root/run/docker.sock"
+        self.listener.bind(path)
         os.chmod(path, 0o660)
         shutil.chown(path, group="docker")
-        self.activated.listen(128)
+        self.listener.listen(128)
 
     def inside(self, *command):
-        return ["nsenter", "--target", str(self.holder.pid), "--net", "--mount", *command]
+        """Returns the arguments that run `command` in the daemon's namespaces."""
+        return ["nsenter", "--target", str(self.namespace_holder.pid), "--net", "--mount", *command]
 
     def start(self):
         log = open(os.path.join(self.directory, "log"), "ab")
-        self.daemon = subprocess.Popen(
+        self.process = subprocess.Popen(
             self.inside("bash", "-c", f"export LISTEN_FDS=1 LISTEN_PID=$$; "
-                        f"exec dockerd \"$@\" 3<&{self.activated.fileno()}", "dockerd",
+                        f"exec dockerd \"$@\" 3<&{self.listener.fileno()}", "dockerd",
                         "--live-restore", "--data-root", os.path.join(self.directory, "data"),
                         "--exec-root", os.path.join(self.directory, "exec"), "--pidfile",
                         os.path.join(self.directory, "pid"), "-H", "unix://" + self.socket,
                         "-H", "fd://"),
             stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-            pass_fds=(self.activated.fileno(),))
-        end = time.monotonic() + START_S
+            pass_fds=(self.listener.fileno(),))
+        deadline = time.monotonic() + START_TIMEOUT_S
         while subprocess.run(["docker", "-H", "unix://" + self.socket, "version"],
                              capture_output=True, check=False).returncode != 0:
-            if self.daemon.poll() is not None or time.monotonic() > end:
+            if self.process.poll() is not None or time.monotonic() > deadline:
                 with open(os.path.join(self.directory, "log"), encoding="utf-8") as text:
-                    # Once it ran here it must do so again.
-                    kind = Failed if self.has_run else Impossible
-                    raise kind("dockerd does not start here:\n" + "".join(text.readlines()[-8:]))
+                    # A failed first start skips the test, but a failed restart is a failure.
+                    kind = Failed if self.has_started else Unsupported
+                    raise kind("dockerd did not start:\n" + "".join(text.readlines()[-8:]))
             time.sleep(0.1)
-        self.has_run = True
+        self.has_started = True
 
     def stop(self):
-        if self.daemon and self.daemon.poll() is None:
-            # nsenter and bash become dockerd itself, so the signal meets the right one.
-            self.daemon.terminate()
+        if self.process and self.process.poll() is None:
+            # nsenter and bash exec dockerd, so the signal reaches the daemon itself.
+            self.process.terminate()
             try:
-                self.daemon.wait(30)
+                self.process.wait(30)
             except subprocess.TimeoutExpired:
-                self.daemon.kill()
-                self.daemon.wait()
+                self.process.kill()
+                self.process.wait()
 
     def environment(self):
-        # Debian's client first: one from elsewhere may lack the part that builds images.
+        # Prefer Debian's client, because another one may lack the plugin that builds images.
         return {**os.environ, "DOCKER_HOST": "unix://" + self.socket,
                 "PATH": "/usr/bin:/usr/sbin:" + os.environ["PATH"]}
 
     def run(self, *command, check=True, timeout=300, stdin=None):
-        """Outside of the namespaces, but with this engine; the output as text."""
+        """Runs `command` with DOCKER_HOST set to this daemon and returns its stdout.
+
+        Raises Failed if `check` is true and the command fails.
+        """
         result = subprocess.run(command, env=self.environment(), capture_output=True, text=True,
                                 timeout=timeout, check=False, cwd=REPOSITORY, input=stdin)
         if check and result.returncode != 0:
@@ -140,7 +146,7 @@ class Engine:
         return self.run(os.path.join("scripts", name), *arguments, timeout=900)
 
     def curl(self, *arguments, check=True, stdin=None):
-        """From the machine on which the engine runs, so to say: published ports are there."""
+        """Runs curl in the daemon's network namespace, where the published ports are reachable."""
         return self.run(*self.inside("curl", "-sS", "-m", "10", *arguments), check=check,
                         stdin=stdin)
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""The images, the scripts and the commands of docs/operations/docker.md with a real Docker engine.
+"""Tests the images, the scripts and the commands of docs/operations/docker.md on a real Docker daemon.
 
-Usage: test/docker/run.py [--graftd PATH] [--compile]
-Starts an engine of its own, as root; where that is impossible it says so loudly and ends with 77.
---compile: the program is compiled in the image, as users do it, instead of being copied in.
+Usage: test/docker/run.py [--graftd PATH] [--compile] [STEP...]
+  --compile   compile graftd inside the image, as users do, instead of copying the binary in
+Starts a private daemon, which needs root. Exits with 77 (skipped) if that is not possible.
 """
 
 import argparse
@@ -16,39 +16,43 @@ import traceback
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
-import daemon as engines  # noqa: E402
+from daemon import REPOSITORY, DockerDaemon, Failed, Unsupported, skip_reason  # noqa: E402
 
-BASE = "graftd-base"
+BASE_IMAGE = "graftd-base"
 IMAGES = ("raft-demo", "raft-client", "vizor", "chaos")
-NODE = ("--net", "mynet", "--cap-add=NET_ADMIN", "--label", "aliyun.logs.catalina=stdout")
+NODE_FLAGS = ("--net", "mynet", "--cap-add=NET_ADMIN", "--label", "aliyun.logs.catalina=stdout")
 LINES = 100_000
 
 
-def wait_until(what, condition, deadline_s=30.0):
-    end = time.monotonic() + deadline_s
+def wait_until(description, condition, deadline_s=30.0):
+    """Polls `condition` and returns its first true value. Raises AssertionError after `deadline_s`."""
+    deadline = time.monotonic() + deadline_s
     while True:
         value = condition()
         if value:
             return value
-        if time.monotonic() > end:
-            raise AssertionError(f"{what} did not happen within {deadline_s} s")
+        if time.monotonic() > deadline:
+            raise AssertionError(f"{description} did not happen within {deadline_s} s")
         time.sleep(0.05)
 
 
-def judge(what, took_s, limit_s):
-    print(f"  {took_s:.1f} s {what}; the limit is {limit_s} s (load {os.getloadavg()[0]:.1f})")
+def check_duration(description, took_s, limit_s):
+    print(f"  {took_s:.1f} s {description}; the limit is {limit_s} s (load {os.getloadavg()[0]:.1f})")
     assert took_s < limit_s, took_s
 
 
-class Walk:
-    def __init__(self, engine, options):
-        self.engine = engine
+class Steps:
+    """The test steps. The step_* methods run in the order of their names and build on each other."""
+
+    def __init__(self, daemon, options):
+        self.daemon = daemon
         self.options = options
 
-    # ---- what is asked again and again ----
+    # ---- Helpers ----
 
     def status(self):
-        text = self.engine.curl("http://localhost:8090/api/status", check=False)
+        """Returns vizor's /api/status, or None if vizor does not respond."""
+        text = self.daemon.curl("http://localhost:8090/api/status", check=False)
         try:
             return json.loads(text)
         except ValueError:
@@ -59,88 +63,89 @@ class Walk:
         return status["state"] if status else {}
 
     def start_node(self, number, *join, program=(), data="/data"):
-        # -i and -t as people type them; -d because nobody sits at this terminal.
+        # Use -i and -t as the documentation does, and -d because the test has no terminal.
         name = f"node{number}"
-        self.engine.docker("run", "-dit", "--rm", "-P", *NODE, "--name", name, "-h", name,
+        self.daemon.docker("run", "-dit", "--rm", "-P", *NODE_FLAGS, "--name", name, "-h", name,
                            "raft-demo", *program, "-id", name, *join, f"{data}/{name}")
 
     def client(self, *arguments, check=True, nodes=("node0", "node1", "node2")):
         endpoints = ",".join(f"{node}:11000" for node in nodes)
-        return self.engine.docker("run", "--rm", "--net", "mynet", "-e",
+        return self.daemon.docker("run", "--rm", "--net", "mynet", "-e",
                                   f"GRAFTD_ENDPOINTS={endpoints}", "raft-client", *arguments,
                                   check=check).strip()
 
-    def voters(self):
-        # Asked again and again, so not in a container of its own each time.
+    def voter_count(self):
+        """Returns the number of voters, or 0 if the cluster does not respond."""
+        # This is polled, so it uses the vizor container instead of starting a new one each time.
         try:
-            members = json.loads(self.engine.docker(
+            members = json.loads(self.daemon.docker(
                 "exec", "-e", "GRAFTD_ENDPOINTS=node0:11000,node1:11000,node2:11000", "vizor",
                 "graftd", "client", "-o", "json", "members", check=False))
         except ValueError:
             return 0
         return sum(member["role"] == "voter" for member in members["members"])
 
-    # ---- the steps, in order ----
+    # ---- Steps ----
 
     def prepare(self):
-        """The base of the images, and whether a container can run at all."""
+        """Builds the base image and checks that containers can run. Raises Unsupported otherwise."""
         try:
-            self.engine.script("base-image.sh", BASE)
-        except engines.Failed as error:
+            self.daemon.script("base-image.sh", BASE_IMAGE)
+        except Failed as error:
             if "debootstrap failed" in str(error) or "not be fetched" in str(error):
-                raise engines.Impossible(str(error)) from error
+                raise Unsupported(str(error)) from error
             raise
         try:
-            self.engine.docker("run", "--rm", "--cap-add=NET_ADMIN", BASE, "true")
-        except engines.Failed as error:
-            raise engines.Impossible(f"no container can run here:\n{error}") from error
+            self.daemon.docker("run", "--rm", "--cap-add=NET_ADMIN", BASE_IMAGE, "true")
+        except Failed as error:
+            raise Unsupported(f"cannot run containers:\n{error}") from error
 
     def step_01_images_are_built(self):
         program = [] if self.options.compile else ["--binary", self.options.graftd]
-        self.engine.script("build.sh", "--base", BASE, "--only-ours", *program)
-        base = self.engine.inspect("image", BASE)
-        ours = [self.engine.inspect("image", image) for image in IMAGES]
-        added = (ours[0]["Size"] - base["Size"]) / 1e6
+        self.daemon.script("build.sh", "--base", BASE_IMAGE, "--only-ours", *program)
+        base = self.daemon.inspect("image", BASE_IMAGE)
+        images = [self.daemon.inspect("image", image) for image in IMAGES]
+        added = (images[0]["Size"] - base["Size"]) / 1e6
         print(f"  the base has {base['Size'] / 1e6:.1f} MB, the images add {added:.1f} MB")
         assert added < 40, added
-        for image in ours:
-            assert image["RootFS"]["Layers"] == ours[0]["RootFS"]["Layers"]
+        for image in images:
+            assert image["RootFS"]["Layers"] == images[0]["RootFS"]["Layers"]
             config = {**image["Config"], "Entrypoint": None, "Image": None, "Hostname": None}
-            assert config == {**ours[0]["Config"], "Entrypoint": None, "Image": None,
-                              "Hostname": None}, (config, ours[0]["Config"])
-        assert len({tuple(image["Config"]["Entrypoint"]) for image in ours}) == len(ours)
+            assert config == {**images[0]["Config"], "Entrypoint": None, "Image": None,
+                              "Hostname": None}, (config, images[0]["Config"])
+        assert len({tuple(image["Config"]["Entrypoint"]) for image in images}) == len(images)
 
-    def step_02_a_leader_is_on_the_page_within_10_s(self):
+    def step_02_vizor_shows_a_leader_within_10_s(self):
         begin = time.monotonic()
-        self.engine.script("run.sh", "--nodes")
-        wait_until("a leader on the page",
+        self.daemon.script("run.sh", "--nodes")
+        wait_until("a leader in vizor",
                    lambda: self.state().get("leader"), 120)
-        judge("from run.sh --nodes to a leader on the page", time.monotonic() - begin, 10)
-        self.engine.script("run.sh", "--nodes")  # again: nothing happens
-        self.engine.script("stop.sh")
-        assert not self.engine.docker("ps", "-aq").strip()
+        check_duration("from run.sh --nodes to a leader in vizor", time.monotonic() - begin, 10)
+        self.daemon.script("run.sh", "--nodes")  # a second run changes nothing
+        self.daemon.script("stop.sh")
+        assert not self.daemon.docker("ps", "-aq").strip()
 
-    def step_03_the_walk_through(self):
-        self.engine.script("run.sh")
+    def step_03_the_documented_walkthrough_works(self):
+        self.daemon.script("run.sh")
         self.start_node(0)
         self.start_node(1, "-join", "node0:11000")
-        # As the demo that graftd replaces was started, by root in root's home.
+        # Start this node like the original demo: as /raftnode, with its data in root's home directory.
         self.start_node(2, "-join", "node0:11000", program=["/raftnode"], data="/root")
-        wait_until("three voters", lambda: self.voters() == 3)
-        wait_until("healthy nodes", lambda: self.engine.docker(
+        wait_until("three voters", lambda: self.voter_count() == 3)
+        wait_until("healthy nodes", lambda: self.daemon.docker(
             "ps", "-q", "--filter", "health=healthy", "--filter", "ancestor=raft-demo").count("\n")
             == 3)
-        # As the seed has it, with curl in a shell of the client's image.
-        self.engine.docker("run", "--rm", "--net", "mynet", "raft-client", "bash", "-c",
+        # Write as the original demo does, with curl in a shell in the client image.
+        self.daemon.docker("run", "--rm", "--net", "mynet", "raft-client", "bash", "-c",
                            "curl -fsS -XPOST http://node1:11000/key -d '{\"user\":\"kj\"}'")
-        got = self.engine.docker("run", "--rm", "--net", "mynet", "raft-client", "curl", "-fsS",
-                                 "http://node2:11000/key/user")
-        assert got == '{"user":"kj"}', got
-        assert self.client("put", "colour", "blue") is not None
-        assert self.client("get", "colour") == "blue"
+        response = self.daemon.docker("run", "--rm", "--net", "mynet", "raft-client", "curl", "-fsS",
+                                      "http://node2:11000/key/user")
+        assert response == '{"user":"kj"}', response
+        assert self.client("put", "color", "blue") is not None
+        assert self.client("get", "color") == "blue"
 
     def step_04_vizor_sees_three_nodes(self):
-        """They push nothing: all of it comes through the engine, from terminals with \\r\\n."""
+        """The nodes push no events: vizor reads their TTY output, with \\r\\n, from the Docker daemon."""
         nodes = wait_until("three nodes in vizor", lambda: (
             lambda found: found if len(found) == 3 else None)(self.state().get("nodes") or {}))
         assert sorted(nodes) == ["node0", "node1", "node2"], nodes
@@ -148,162 +153,163 @@ class Walk:
         assert state["counters"]["gaps"] == 0, state["counters"]
         assert not state.get("violations"), state["violations"]
 
-    def step_05_a_recorded_exchange_of_logstash(self):
-        path = os.path.join(engines.REPOSITORY, "test", "fixtures", "pipeline", "vectors.jsonl")
+    def step_05_vizor_accepts_recorded_logstash_requests(self):
+        path = os.path.join(REPOSITORY, "test", "fixtures", "pipeline", "vectors.jsonl")
         with open(path, encoding="utf-8") as file:
             vectors = [json.loads(line) for line in file]
         posted = 0
         for vector in vectors:
             body = vector["body"]
             text = body if isinstance(body, str) else json.dumps(body)
-            answer = self.engine.curl("-o", "/dev/null", "-w", "%{http_code}", "-H",
-                                      "Content-Type: application/json", "--data-binary", "@-",
-                                      "http://localhost:8090/log", stdin=text)
-            assert answer in ("200", "204"), (answer, vector)
+            status_code = self.daemon.curl("-o", "/dev/null", "-w", "%{http_code}", "-H",
+                                           "Content-Type: application/json", "--data-binary", "@-",
+                                           "http://localhost:8090/log", stdin=text)
+            assert status_code in ("200", "204"), (status_code, vector)
             posted += 1
-        print(f"  {posted} recorded documents, all taken")
+        print(f"  {posted} recorded requests, all accepted")
 
-    def step_06_chaos_in_a_container(self):
-        """With netem in the kernel it works, without it the sentence says what to do."""
+    def step_06_chaos_runs_in_a_container(self):
+        """The fault works if the kernel has netem. Otherwise the error must name the missing module."""
         command = ["docker", "exec", "node0", "graftd", "chaos", "delay", "10000ms", "-dev", "eth0"]
-        result = subprocess.run(command, env=self.engine.environment(), capture_output=True,
+        result = subprocess.run(command, env=self.daemon.environment(), capture_output=True,
                                 text=True, check=False)
         if result.returncode == 0:
-            self.engine.docker("exec", "node0", "graftd", "chaos", "clear")
+            self.daemon.docker("exec", "node0", "graftd", "chaos", "clear")
             print("  this kernel has netem: delayed and cleared")
         else:
             assert result.returncode == 4 and "kernel lacks" in result.stderr, result
-            print("  this kernel has no netem, and chaos says so; test/vm has one")
-        wait_until("three voters", lambda: self.voters() == 3)
+            print("  this kernel has no netem, and chaos reports that; test/vm covers netem")
+        wait_until("three voters", lambda: self.voter_count() == 3)
 
-    def step_07_the_leader_is_killed(self):
+    def step_07_a_killed_leader_is_replaced_and_rejoins(self):
         leader = self.client("leader").split()[0]
-        self.engine.docker("kill", leader)
-        # The name of the one that is gone is among them, first, and nobody answers for it: behind
-        # this network is no name server, so the engine lets the question wait.
-        left = [f"node{n}" for n in range(3) if f"node{n}" != leader]
-        self.client("put", "user", "kj2", nodes=[leader, *left])
-        assert self.client("get", "user", nodes=[leader, *left]) == "kj2"
-        wait_until("its name is free", lambda: leader not in self.engine.docker(
+        self.daemon.docker("kill", leader)
+        # The killed node is the first endpoint. Resolving its name hangs, because Docker forwards the
+        # query and this network has no upstream DNS server.
+        survivors = [f"node{n}" for n in range(3) if f"node{n}" != leader]
+        self.client("put", "user", "kj2", nodes=[leader, *survivors])
+        assert self.client("get", "user", nodes=[leader, *survivors]) == "kj2"
+        wait_until("the removal of the container", lambda: leader not in self.daemon.docker(
             "ps", "-a", "--format", "{{.Names}}"))
-        # --rm took its directory along: it comes back as a new server under the old name.
-        self.start_node(int(leader[4:]), "-join", f"{left[0]}:11000,{left[1]}:11000")
-        wait_until("three voters", lambda: self.voters() == 3)
-        wait_until("what was written before it came", lambda: self.engine.docker(
+        # --rm deleted the data directory, so the node rejoins as a new member with the old name.
+        self.start_node(int(leader[4:]), "-join", f"{survivors[0]}:11000,{survivors[1]}:11000")
+        wait_until("three voters", lambda: self.voter_count() == 3)
+        wait_until("replication to the rejoined node", lambda: self.daemon.docker(
             "exec", leader, "curl", "-sS", "http://localhost:11000/key/user?level=local",
             check=False) == '{"user":"kj2"}')
 
     def step_08_a_node_stops_cleanly(self):
         leader = self.client("leader").split()[0]
-        left = [f"node{n}" for n in range(3) if f"node{n}" != leader]
-        waiting = subprocess.Popen(["docker", "wait", leader], env=self.engine.environment(),
+        survivors = [f"node{n}" for n in range(3) if f"node{n}" != leader]
+        waiting = subprocess.Popen(["docker", "wait", leader], env=self.daemon.environment(),
                                    stdout=subprocess.PIPE, text=True)
         time.sleep(0.3)
         begin = time.monotonic()
-        self.engine.docker("stop", leader)
+        self.daemon.docker("stop", leader)
         took = time.monotonic() - begin
         exit_code = waiting.communicate(timeout=10)[0].strip()
         assert exit_code == "0", exit_code
-        judge("for docker stop", took, 3)
-        self.client("put", "after", "stop", nodes=left)
+        check_duration("for docker stop", took, 3)
+        self.client("put", "after", "stop", nodes=survivors)
 
-    def step_09_everything_is_taken_down(self):
-        self.engine.script("stop.sh")
-        self.engine.script("stop.sh")
-        assert not self.engine.docker("ps", "-aq").strip()
-        assert "mynet" not in self.engine.docker("network", "ls")
+    def step_09_the_stop_script_removes_everything(self):
+        self.daemon.script("stop.sh")
+        self.daemon.script("stop.sh")
+        assert not self.daemon.docker("ps", "-aq").strip()
+        assert "mynet" not in self.daemon.docker("network", "ls")
 
-    def step_10_100000_lines_and_an_engine_that_restarts(self):
-        """Three containers write; the engine goes away in the middle; each line arrives once."""
-        self.engine.script("run.sh")
+    def step_10_no_log_line_is_lost_when_the_daemon_restarts(self):
+        """Three containers log while the daemon restarts, and vizor receives each line exactly once."""
+        self.daemon.script("run.sh")
         program = ("half() { for ((i=$1;i<=$2;i++)); do echo $HOSTNAME-line-$i; done; }; "
                    "half 1 $2; while [ ! -e /tmp/go ]; do sleep 0.05; done; half $(($2+1)) $1; "
                    "sleep 600")
         counts = {"writer0": 33_334, "writer1": 33_333, "writer2": 33_333}
         begin = time.monotonic()
         for name, count in counts.items():
-            self.engine.docker("run", "-d", "--net", "mynet", "--name", name, "-h", name,
+            self.daemon.docker("run", "-d", "--net", "mynet", "--name", name, "-h", name,
                                "--label", "aliyun.logs.test=stdout", "chaos", "bash", "-c", program,
                                "writer", str(count), str(count // 2))
-        wait_until("the first half of the lines", lambda: self.lines() >= LINES // 4, 120)
-        self.engine.stop()
-        self.engine.start()
+        wait_until("the first half of the lines", lambda: self.event_count() >= LINES // 4, 120)
+        self.daemon.stop()
+        self.daemon.start()
         for name in counts:
-            self.engine.docker("exec", name, "touch", "/tmp/go")
-        wait_until("all lines", lambda: self.lines() >= LINES, 180)
+            self.daemon.docker("exec", name, "touch", "/tmp/go")
+        wait_until("all lines", lambda: self.event_count() >= LINES, 180)
         print(f"  {LINES} lines in {time.monotonic() - begin:.1f} s")
         self.check_lines(counts)
-        self.engine.docker("rm", "-f", *counts)
-        self.engine.script("stop.sh")
+        self.daemon.docker("rm", "-f", *counts)
+        self.daemon.script("stop.sh")
 
-    def lines(self):
+    def event_count(self):
+        """Returns the number of events that vizor has recorded."""
         status = self.status()
         return status["journal"]["next"] if status else 0
 
     def check_lines(self, counts):
+        """Checks that vizor has each line once and in order. `counts` is {container: lines written}."""
         seen = {name: 0 for name in counts}
-        start, total, times, late = 0, self.lines(), 0, 0
+        start, total, latest_us, late = 0, self.event_count(), 0, 0
         while start < total:
-            page = json.loads(self.engine.curl(
+            page = json.loads(self.daemon.curl(
                 f"http://localhost:8090/api/events?from={start}&n=5000"))
             assert page, start
             for event in page:
                 message = (event.get("d") or {}).get("msg", "")
-                name, mark, number = message.partition("-line-")
-                if not mark:
+                name, separator, number = message.partition("-line-")
+                if not separator:
                     continue
                 seen[name] += 1
-                # In order, and none twice: the next number of this writer each time.
+                # Each writer's numbers must be consecutive.
                 assert int(number) == seen[name], (message, seen)
-                # Between writers by time, as long as one is not behind the others for longer than
-                # vizor waits; then the event says so.
-                assert event["at"] >= times - 1_000_000 or event.get("late"), (event, times)
+                # Across writers, events are ordered by time. An event that arrived after vizor's
+                # reorder window is marked as late.
+                assert event["at"] >= latest_us - 1_000_000 or event.get("late"), (event, latest_us)
                 late += 1 if event.get("late") else 0
-                times = max(times, event["at"])
+                latest_us = max(latest_us, event["at"])
             start += len(page)
         assert seen == counts, seen
-        print(f"  each once and in order; {late} came later than vizor waits, and are marked so")
+        print(f"  each line arrived once and in order; {late} are marked as late")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--graftd", default=os.path.join(engines.REPOSITORY, "build", "release",
-                                                         "graftd"))
+    parser.add_argument("--graftd", default=os.path.join(REPOSITORY, "build", "release", "graftd"))
     parser.add_argument("--compile", action="store_true")
-    parser.add_argument("names", nargs="*", help="part of a step's name; the first always runs")
+    parser.add_argument("names", nargs="*", metavar="STEP", help="part of a step's name; step 01 always runs")
     options = parser.parse_args()
-    impossible = engines.why_impossible()
-    if impossible:
-        print(f"engine: SKIPPED, NOTHING WAS TESTED: {impossible}")
+    reason = skip_reason()
+    if reason:
+        print(f"docker: SKIPPED, NOTHING WAS TESTED: {reason}")
         return 77
     passed = 0
     try:
-        with engines.Engine() as engine:
-            walk = Walk(engine, options)
-            walk.prepare()
-            for name in sorted(step for step in dir(walk) if step.startswith("step_")):
+        with DockerDaemon() as daemon:
+            steps = Steps(daemon, options)
+            steps.prepare()
+            for name in sorted(step for step in dir(steps) if step.startswith("step_")):
                 if options.names and not name.startswith("step_01") and not any(
                         part in name for part in options.names):
                     continue
                 begin = time.monotonic()
                 try:
-                    getattr(walk, name)()
+                    getattr(steps, name)()
                 except BaseException:
                     traceback.print_exc()
                     print(f"FAILED {name} ({time.monotonic() - begin:.1f} s)\n"
-                          f"engine: {passed} passed, 1 failed")
-                    for container in engine.docker("ps", "-a", "--format", "{{.Names}}").split():
+                          f"docker: {passed} passed, 1 failed")
+                    for container in daemon.docker("ps", "-a", "--format", "{{.Names}}").split():
                         print(f"--- {container} ---\n" +
-                              engine.run("sh", "-c", f"docker logs --tail 8 {container} 2>&1",
+                              daemon.run("sh", "-c", f"docker logs --tail 8 {container} 2>&1",
                                          check=False)[-1500:])
                     return 1
                 passed += 1
                 print(f"ok     {name} ({time.monotonic() - begin:.1f} s)", flush=True)
-    except engines.Impossible as error:
-        print(f"engine: SKIPPED, NOTHING WAS TESTED: {error}")
+    except Unsupported as error:
+        print(f"docker: SKIPPED, NOTHING WAS TESTED: {error}")
         return 77
-    print(f"engine: {passed} passed, 0 failed")
+    print(f"docker: {passed} passed, 0 failed")
     return 0
 
 

@@ -1,4 +1,8 @@
-"""The documents and `graftd ... --help` know the same flags, and the same defaults of limits."""
+"""Checks the documentation against `graftd ... --help`.
+
+Every flag that a page mentions must exist, every flag must be documented, and the table of limits must
+have the same defaults as the help. Each check_* function yields Findings.
+"""
 
 import json
 import os
@@ -9,25 +13,25 @@ import tempfile
 
 from pages import Finding
 
-# Where all flags of a subcommand are explained.
-HOMES = {"node": "docs/reference/configuration.md", "client": "docs/guides/command-line-client.md",
-         "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md"}
-RULES = "docs/reference/invariants.md"
+# The page that must document all flags of each subcommand.
+REFERENCE_PAGES = {"node": "docs/reference/configuration.md", "client": "docs/guides/command-line-client.md",
+                   "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md"}
+INVARIANTS = "docs/reference/invariants.md"
 LIMITS = "docs/reference/limits.md"
 UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
-# What the arguments of these images are given to.
+# The subcommand that the entry point of each Docker image runs.
 IMAGES = {"raft-demo": ["node"], "raft-client": ["client"]}
 FLAG = re.compile(r"--?([a-zA-Z][\w-]*)")
-ENDS = re.compile(r"[|&;()<>]+$")
+SHELL_OPERATOR = re.compile(r"[|&;()<>]+$")
 
 
 class Command:
-    """What the help of `graftd PATH...` tells."""
+    """The help text of `graftd PATH...` and the flags that it lists."""
 
     def __init__(self, path, text):
         self.path = path
         self.text = text
-        self.flags = {}  # name: the line that explains it
+        self.flags = {}  # {name: the first line of its description}
         for line in text.splitlines():
             match = re.match(r" {1,8}(-[a-zA-Z].*?)(?:\s{2,}(.*))?$", line)
             for name in FLAG.findall(match[1]) if match else []:
@@ -36,18 +40,19 @@ class Command:
 
 
 def help_of(program, path):
+    """Returns the output of `graftd PATH... --help`, or "" if that command fails."""
     # `client put KEY --help` is a write. It must fail quickly and reach no cluster of the developer.
     environment = {**os.environ, "GRAFTD_ENDPOINTS": "127.0.0.1:1", "GRAFTD_TIMEOUT": "10ms"}
     try:
         result = subprocess.run([program, *path, "--help"], capture_output=True, text=True, env=environment,
                                 stdin=subprocess.DEVNULL, timeout=20, check=False)
-    except subprocess.TimeoutExpired:  # a word that is no subcommand, and was taken for a file
+    except subprocess.TimeoutExpired:  # the last word was no subcommand but an argument
         return ""
     return result.stdout if result.returncode == 0 else ""
 
 
-def named_in(path, text):
-    """What may be subcommands: the list below `path`, and what examples of any help say."""
+def subcommand_candidates(path, text):
+    """Yields the paths of possible subcommands from the command list and the examples in a help text."""
     for word in re.findall(r"^ +([a-z][a-z-]*)(?=[ \n])", text, re.M):
         yield (*path, word)
     for phrase in re.findall(r"\bgraftd((?: [a-z][a-z-]*)+)", text):
@@ -56,50 +61,52 @@ def named_in(path, text):
 
 
 def all_commands(program):
-    """{("client", "bench"): Command}: every subcommand whose help is one of its own."""
-    found, asked, ahead = {}, set(), [()]
-    while ahead:
-        path = ahead.pop()
-        if path in asked or len(path) > 3 or "help" in path:
+    """Returns {path: Command} for every subcommand with its own help, such as ("client", "bench")."""
+    found, visited, pending = {}, set(), [()]
+    while pending:
+        path = pending.pop()
+        if path in visited or len(path) > 3 or "help" in path:
             continue
-        asked.add(path)
+        visited.add(path)
         text = help_of(program, path)
         if text and (not path or text != help_of(program, path[:-1])):
             found[path] = Command(path, text)
-            ahead += named_in(path, text)
+            pending += subcommand_candidates(path, text)
     return {path: command for path, command in sorted(found.items())
             if all(path[:length] in found for length in range(len(path)))}
 
 
-def words_of(text):
+def shell_words(text):
+    """Yields the shell words of each line of `text`, after joining continuation lines."""
     text = re.sub(r"\\\n\s*", " ", text)
     for line in text.splitlines():
         lexer = shlex.shlex(line, posix=True, punctuation_chars=True)
         lexer.whitespace_split = True
         try:
             yield list(lexer)
-        except ValueError:  # a quotation that goes over the end of the line
+        except ValueError:  # a quoted string continues on the next line
             yield line.split()
 
 
 def command_lines(text):
-    """Each use of the program: its words, up to a pipe or another end."""
-    for words in words_of(text):
-        used = None
+    """Yields the arguments of each graftd invocation in `text`, up to the next shell operator."""
+    for words in shell_words(text):
+        arguments = None
         for word in [*words, ";"]:
-            if ENDS.match(word):
-                if used:
-                    yield used
-                used = None
-            elif used is not None:
-                used.append(word)
+            if SHELL_OPERATOR.match(word):
+                if arguments:
+                    yield arguments
+                arguments = None
+            elif arguments is not None:
+                arguments.append(word)
             elif word == "graftd" or word.endswith("/graftd"):
-                used = []
+                arguments = []
             elif word in IMAGES:
-                used = list(IMAGES[word])
+                arguments = list(IMAGES[word])
 
 
 def flags_of(words):
+    """Yields the names of the flags in `words`, without dashes or values. Stops at "--"."""
     for word in words:
         if word == "--":
             return
@@ -107,8 +114,8 @@ def flags_of(words):
             yield match[1]
 
 
-def path_of(words, commands):
-    """The subcommand that these words name; flags may stand between."""
+def subcommand_path(words, commands):
+    """Returns the path of the subcommand that `words` invoke. Flags between its words are ignored."""
     path = ()
     for word in words:
         if (*path, word) in commands:
@@ -116,35 +123,37 @@ def path_of(words, commands):
     return path
 
 
-def texts_of(page):
-    yield from page.codes
+def code_texts(page):
+    """Yields (line number, text) for each inline code span and code block of the page."""
+    yield from page.code_spans
     for block in page.blocks:
         yield block.line, block.text
 
 
-def check_exist(page, commands):
+def check_flags_exist(page, commands):
+    """Checks that every graftd flag on the page exists."""
     known = {flag for command in commands.values() for flag in command.flags}
-    for line, text in texts_of(page):
+    for line, text in code_texts(page):
         where = f"{page.path}:{line}"
         for words in command_lines(text):
-            path = path_of(words, commands)
-            own = {flag for length in range(len(path) + 1)
-                   for flag in commands[path[:length]].flags} | {"help", "version"}
+            path = subcommand_path(words, commands)
+            accepted = {flag for length in range(len(path) + 1)
+                        for flag in commands[path[:length]].flags} | {"help", "version"}
             for flag in flags_of(words):
-                if flag not in own:
+                if flag not in accepted:
                     yield Finding(f"{where}: graftd {' '.join(path)} has no flag -{flag}; "
                                   f"see graftd {' '.join((*path, '--help'))}")
-    for line, text in page.codes:
+    for line, text in page.code_spans:
         if (match := FLAG.match(text)) and match[1] not in known | {"help", "version"}:
-            yield Finding(f"{page.path}:{line}: graftd has no flag {match[0]}; when it is another "
-                          "program's, write it with that program's name")
+            yield Finding(f"{page.path}:{line}: graftd has no flag {match[0]}; if it belongs to "
+                          "another program, write it together with that program's name")
 
 
 def check_scripts(root, page):
-    """`scripts/demo.sh --exit`: the script has to know the word."""
-    for line, text in texts_of(page):
-        for words in words_of(text):
-            for at, word in enumerate(words):
+    """Checks that every script on the page exists and that its source contains the options used."""
+    for line, text in code_texts(page):
+        for words in shell_words(text):
+            for index, word in enumerate(words):
                 if not re.match(r"(scripts|test)/[\w/-]+\.(sh|py)$", word):
                     continue
                 if not os.path.exists(os.path.join(root, word)):
@@ -152,43 +161,44 @@ def check_scripts(root, page):
                     continue
                 with open(os.path.join(root, word), encoding="utf-8") as file:
                     source = file.read()
-                for flag in flags_of(words[at + 1:]):
+                for flag in flags_of(words[index + 1:]):
                     if f"-{flag}" not in source:
                         yield Finding(f"{page.path}:{line}: {word} has no option --{flag}")
 
 
 def check_documented(pages, commands):
-    told = {page.path: {flag for _, text in texts_of(page)
-                        for flag in re.findall(r"(?<![\w-])--?([a-zA-Z][\w-]*)", text)}
-            for page in pages}
-    everywhere = set().union(*told.values())
+    """Checks that every flag appears on its reference page, or on any page if it has none."""
+    documented = {page.path: {flag for _, text in code_texts(page)
+                              for flag in re.findall(r"(?<![\w-])--?([a-zA-Z][\w-]*)", text)}
+                  for page in pages}
+    everywhere = set().union(*documented.values())
     missing = {}
     for path, command in sorted(commands.items()):
-        home = HOMES.get(path[0]) if path else None
-        for flag, words in command.flags.items():
-            if flag not in (told.get(home, set()) if home else everywhere):
-                missing.setdefault((home or "README.md", path[:1], flag), (path, words))
-    for (home, _, flag), (path, words) in missing.items():
-        yield Finding(f"{home}:1: `graftd {' '.join(path)}` has -{flag}, and this page does not "
-                      f"tell of it; its help says: {words}")
+        reference = REFERENCE_PAGES.get(path[0]) if path else None
+        for flag, description in command.flags.items():
+            if flag not in (documented.get(reference, set()) if reference else everywhere):
+                missing.setdefault((reference or "README.md", path[:1], flag), (path, description))
+    for (reference, _, flag), (path, description) in missing.items():
+        yield Finding(f"{reference}:1: `graftd {' '.join(path)}` has -{flag}, but this page does not "
+                      f"mention it; its help text is: {description}")
 
 
-def check_rules(page, program):
-    """Each rule that `graftd vizor check` judges is explained."""
+def check_invariants(page, program):
+    """Checks that the page lists every invariant that `graftd vizor check` verifies."""
     with tempfile.TemporaryDirectory() as directory:
         run = os.path.join(directory, "run.ndjson")
-        for words in (["chaos", "sim", "-events", run], ["vizor", "check", "-json", run]):
-            result = subprocess.run([program, *words], capture_output=True, text=True, timeout=60,
+        for arguments in (["chaos", "sim", "-events", run], ["vizor", "check", "-json", run]):
+            result = subprocess.run([program, *arguments], capture_output=True, text=True, timeout=60,
                                     check=False)
             if result.returncode != 0:
-                yield Finding(f"{program}:1: graftd {' '.join(words)} ends with "
+                yield Finding(f"{program}:1: graftd {' '.join(arguments)} exited with "
                               f"{result.returncode}: {result.stderr.strip()}")
                 return
-    told = {text for _, text in page.codes}
-    for rule in json.loads(result.stdout):
-        if rule["name"] not in told:
-            yield Finding(f"{page.path}:1: vizor checks `{rule['name']}` ({rule['title']}), and "
-                          "this page does not say what that is")
+    documented = {text for _, text in page.code_spans}
+    for invariant in json.loads(result.stdout):
+        if invariant["name"] not in documented:
+            yield Finding(f"{page.path}:1: vizor checks `{invariant['name']}` ({invariant['title']}), but "
+                          "this page does not list it")
 
 
 def defaults_of(command):
@@ -208,10 +218,10 @@ def quantity(text):
 
 
 def check_limits(root, page, commands):
-    """The table of limits has the defaults of --help, and a row for each numeric limit of a node.
+    """Checks that the table of limits matches --help and has a row for each numeric limit of a node.
 
-    A row is `| limit | default | flag | effect |`. It is checked if its third cell begins with
-    `-flag` (a flag of `graftd node`) or with `graftd SUBCOMMAND -flag`.
+    A row is `| limit | default | flag | effect |`. It is checked if its third cell begins with `-flag`
+    (a flag of `graftd node`) or with `graftd SUBCOMMAND -flag`.
     """
     with open(os.path.join(root, page.path), encoding="utf-8") as file:
         lines = file.read().splitlines()
@@ -232,13 +242,14 @@ def check_limits(root, page, commands):
 
 
 def findings(root, pages, program):
+    """Runs all checks of this module and returns their Findings."""
     commands = all_commands(program)
     if ("node",) not in commands:
-        return [Finding(f"{program}:1: this program tells of no subcommand \"node\"")]
-    rules = [page for page in pages if page.path == RULES and ("vizor", "check") in commands]
-    return [*(finding for page in rules for finding in check_rules(page, program)),
+        return [Finding(f"{program}:1: the help does not list the subcommand \"node\"")]
+    invariant_pages = [page for page in pages if page.path == INVARIANTS and ("vizor", "check") in commands]
+    return [*(finding for page in invariant_pages for finding in check_invariants(page, program)),
             *(finding for page in pages if page.path == LIMITS
               for finding in check_limits(root, page, commands)),
-            *(finding for page in pages for finding in check_exist(page, commands)),
+            *(finding for page in pages for finding in check_flags_exist(page, commands)),
             *(finding for page in pages for finding in check_scripts(root, page)),
             *check_documented(pages, commands)]

@@ -1,4 +1,7 @@
-"""Every link leads somewhere, every page can be found, every block can be judged."""
+"""Checks the structure of the documentation: links, images, reachability and code block directives.
+
+Each check_* function yields Findings.
+"""
 
 import os
 import re
@@ -6,15 +9,15 @@ import re
 from pages import Finding, tracked_files
 
 README_LINES_MAX = 200
-PICTURE_BYTES_MAX = 200_000
-NAMED_PAGE = re.compile(r"(?<!\]\()(?<![\w/.-])(docs/[\w/.-]+\.(?:md|png))\b")
-PICTURES = (".png", ".jpg", ".svg", ".webp", ".gif")
-TEXTS = (".cpp", ".hpp", ".py", ".sh", ".js", ".mjs", ".txt", ".md", ".yaml", ".service")
-RUN_ORDERS = {"cluster", "server", "once", "card", "needs", "exit"}
+IMAGE_BYTES_MAX = 200_000
+DOCS_PATH = re.compile(r"(?<!\]\()(?<![\w/.-])(docs/[\w/.-]+\.(?:md|png))\b")
+IMAGE_SUFFIXES = (".png", ".jpg", ".svg", ".webp", ".gif")
+TEXT_SUFFIXES = (".cpp", ".hpp", ".py", ".sh", ".js", ".mjs", ".txt", ".md", ".yaml", ".service")
+RUN_OPTIONS = {"cluster", "server", "once", "eth0", "needs", "exit"}
 
 
 def check_links(root, pages):
-    """Files and #anchors of [text](target); nobody asks other sites."""
+    """Checks that the file and #anchor of every link exist. External links are not checked."""
     by_path = {page.path: page for page in pages}
     for page in pages:
         for line, target in page.links:
@@ -25,77 +28,78 @@ def check_links(root, pages):
                 if path else page.path
             where = f"{page.path}:{line}"
             if not os.path.exists(os.path.join(root, file)):
-                yield Finding(f"{where}: ({target}) leads nowhere: there is no {file}")
+                yield Finding(f"{where}: ({target}) is a broken link: there is no {file}")
             elif anchor and file in by_path and anchor not in by_path[file].anchors:
-                near = ", ".join(f"#{name}" for name in sorted(by_path[file].anchors))
-                yield Finding(f"{where}: ({target}) leads nowhere: {file} has {near}")
+                anchors_text = ", ".join(f"#{name}" for name in sorted(by_path[file].anchors))
+                yield Finding(f"{where}: ({target}) is a broken link: {file} has {anchors_text}")
 
 
-def check_names(root):
-    """Pages that comments and scripts name: docs/x.md."""
+def check_mentioned_paths(root):
+    """Checks that every docs/... path in a source file, script or page exists."""
     for name in tracked_files(root):
-        if not name.endswith(TEXTS) or name.startswith("test/docs/"):
+        if not name.endswith(TEXT_SUFFIXES) or name.startswith("test/docs/"):
             continue
         with open(os.path.join(root, name), encoding="utf-8", errors="replace") as file:
             for number, line in enumerate(file, 1):
-                for named in NAMED_PAGE.findall(line):
-                    if not os.path.exists(os.path.join(root, named)):
-                        yield Finding(f"{name}:{number}: there is no page {named}")
+                for mentioned in DOCS_PATH.findall(line):
+                    if not os.path.exists(os.path.join(root, mentioned)):
+                        yield Finding(f"{name}:{number}: there is no page {mentioned}")
 
 
-def check_reached(pages):
-    """A page to which nothing leads from the README is read by nobody."""
+def check_reachable(pages):
+    """Checks that every page is reachable from the README by following links."""
     by_path = {page.path: page for page in pages}
-    reached, ahead = set(), ["README.md"]
-    while ahead:
-        path = ahead.pop()
+    reached, pending = set(), ["README.md"]
+    while pending:
+        path = pending.pop()
         if path in reached or path not in by_path:
             continue
         reached.add(path)
-        ahead += [os.path.normpath(os.path.join(os.path.dirname(path), target.partition("#")[0]))
-                  for _, target in by_path[path].links if not re.match(r"[a-z]+:|#", target)]
+        pending += [os.path.normpath(os.path.join(os.path.dirname(path), target.partition("#")[0]))
+                    for _, target in by_path[path].links if not re.match(r"[a-z]+:|#", target)]
     for path in sorted(set(by_path) - reached):
-        yield Finding(f"{path}:1: no link leads here from README.md; put one where readers of this "
-                      "page come from")
+        yield Finding(f"{path}:1: this page is not reachable from README.md; link to it from a "
+                      "related page")
 
 
 def check_blocks(pages):
-    """Each says what it is, so that no command can hide from the test that runs them."""
+    """Checks the language and directive of every code block, so that no command escapes being run."""
     for page in pages:
         for block in page.blocks:
             where = f"{page.path}:{block.line}"
             if not block.language:
-                yield Finding(f"{where}: say what this block is: ```shell for commands, ```text")
-            if block.marked("excerpt") == "":
-                yield Finding(f"{where}: say why this is not run: <!-- excerpt: why -->")
-            for order in set(block.orders()) - RUN_ORDERS:
-                yield Finding(f"{where}: \"run: {order}\" is unknown; there are "
-                              f"{', '.join(sorted(RUN_ORDERS))}")
+                yield Finding(f"{where}: this block has no language; use ```shell for commands, ```text")
+            if block.directive_argument("excerpt") == "":
+                yield Finding(f"{where}: give the reason why this block is not run: <!-- excerpt: why -->")
+            for option in set(block.run_options()) - RUN_OPTIONS:
+                yield Finding(f"{where}: \"run: {option}\" is unknown; the options are "
+                              f"{', '.join(sorted(RUN_OPTIONS))}")
             if block.language != "shell" and re.search(r"^(\$ |graftd )", block.text, re.M) \
-                    and block.marked("prints") is None and block.marked("excerpt") is None:
-                yield Finding(f"{where}: these are commands; make it a block of ```shell")
+                    and block.directive_argument("prints") is None and block.directive_argument("excerpt") is None:
+                yield Finding(f"{where}: this block contains commands; mark it as ```shell")
 
 
 def check_readme(pages):
     for page in pages:
         if page.path == "README.md" and page.length > README_LINES_MAX:
-            yield Finding(f"README.md:{page.length}: {page.length} lines; {README_LINES_MAX} are "
-                          "the limit, the rest belongs into docs/")
+            yield Finding(f"README.md:{page.length}: {page.length} lines; the limit is "
+                          f"{README_LINES_MAX}, so move some text to docs/")
 
 
-def check_pictures(root, pages):
-    """Readers wait for them."""
+def check_image_sizes(root, pages):
+    """Checks that no image is too large to load quickly."""
     shown = {(os.path.normpath(os.path.join(os.path.dirname(page.path), target)),
               f"{page.path}:{line}")
-             for page in pages for line, target in page.links if target.endswith(PICTURES)}
+             for page in pages for line, target in page.links if target.endswith(IMAGE_SUFFIXES)}
     for path, where in sorted(shown):
         file = os.path.join(root, path)
         size = os.path.getsize(file) if os.path.exists(file) else 0
-        if size > PICTURE_BYTES_MAX:
-            yield Finding(f"{where}: {path} has {size:,} bytes; {PICTURE_BYTES_MAX:,} are the "
-                          "limit: pack it, as test/e2e/screenshots.py does")
+        if size > IMAGE_BYTES_MAX:
+            yield Finding(f"{where}: {path} has {size:,} bytes; the limit is {IMAGE_BYTES_MAX:,}, "
+                          "so compress it, as test/e2e/screenshots.py does")
 
 
 def findings(root, pages):
-    return [*check_links(root, pages), *check_pictures(root, pages), *check_names(root), *check_reached(pages),
-            *check_blocks(pages), *check_readme(pages)]
+    """Runs all checks of this module and returns their Findings."""
+    return [*check_links(root, pages), *check_image_sizes(root, pages), *check_mentioned_paths(root),
+            *check_reachable(pages), *check_blocks(pages), *check_readme(pages)]

@@ -1,15 +1,16 @@
-"""The documents as the tests read them: blocks with their marks, links, headings, code in lines.
+"""Parses the Markdown pages into code blocks, links, heading anchors and inline code spans.
 
-A mark is an HTML comment in the line above a block, which nobody sees who reads the page:
-  <!-- run: cluster -->               needs the three nodes and the page of the README
-  <!-- run: server HOST:PORT/PATH --> does not end; goes on once that address answers with 2xx
-  <!-- run: once HOST:PORT/PATH -->   the same, and is ended by Ctrl-C before the next one
-  <!-- run: card -->                  needs a network card eth0 of its own
-  <!-- run: needs PROGRAM -->         is skipped if PROGRAM is not installed
-  <!-- run: exit N -->                ends with N; several are put together with commas
-  <!-- excerpt: WHY -->               is not run, because...
-  <!-- prints -->                     above a block of text: what the block before prints; a line
-                                      "..." stands for any lines, "..." in one for any characters
+A directive is an HTML comment on the line above a code block. It controls how shells.py runs the block:
+  <!-- run: cluster -->               start the README's three nodes and web UI first
+  <!-- run: server HOST:PORT/PATH --> the block keeps running; continue when that URL responds with 2xx
+  <!-- run: once HOST:PORT/PATH -->   like server, but stop the block with Ctrl-C before the next one
+  <!-- run: eth0 -->                  create a network interface eth0 first
+  <!-- run: needs PROGRAM -->         skip the block if PROGRAM is not installed
+  <!-- run: exit N -->                the block must exit with code N
+  <!-- excerpt: WHY -->               do not run the block, for the reason given
+  <!-- prints -->                     this text block is the expected output of the previous block; a
+                                      line "..." matches any lines, "..." within a line any characters
+Several run options can be combined with commas.
 """
 
 import os
@@ -17,7 +18,7 @@ import re
 import subprocess
 
 REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-MARK = re.compile(r"<!-- *(run|excerpt|prints)\b:? *(.*?) *-->$")
+DIRECTIVE = re.compile(r"<!-- *(run|excerpt|prints)\b:? *(.*?) *-->$")
 FENCE = re.compile(r" *(```+)(.*)$")
 HEADING = re.compile(r"#{1,6} +(.*)$")
 CODE = re.compile(r"(`+)(.+?)\1(?!`)")
@@ -26,40 +27,44 @@ LINK = re.compile(r"\[[^][]*(?:\[[^][]*\][^][]*)*\]\(([^()\s]+)\)|"
 
 
 class Finding(str):
-    """One line: PAGE:LINE: what is wrong and what to do."""
+    """A problem in the documentation, formatted as "PAGE:LINE: problem; how to fix it"."""
 
 
 class Block:
-    def __init__(self, line, language, mark):
+    """A fenced code block. `line` is the line number of its opening fence."""
+
+    def __init__(self, line, language, directive):
         self.line = line
         self.language = language
-        self.mark = mark  # (kind, words), or nothing
+        self.directive = directive  # (kind, argument), or None
         self.lines = []
 
     @property
     def text(self):
         return "\n".join(self.lines)
 
-    def marked(self, kind):
-        """The words of that mark; nothing when there is another or none."""
-        return self.mark[1] if self.mark and self.mark[0] == kind else None
+    def directive_argument(self, kind):
+        """Returns the text after the directive `kind`, or None if the block has no such directive."""
+        return self.directive[1] if self.directive and self.directive[0] == kind else None
 
-    def orders(self):
-        """What `run:` asks for: {"cluster": "", "exit": "1"}."""
-        words = [order.strip().split(" ", 1) for order in (self.marked("run") or "").split(",")]
-        return {word[0]: word[1] if len(word) > 1 else "" for word in words if word[0]}
+    def run_options(self):
+        """Returns the options of the `run:` directive, such as {"cluster": "", "exit": "1"}."""
+        options = [option.strip().split(" ", 1) for option in (self.directive_argument("run") or "").split(",")]
+        return {parts[0]: parts[1] if len(parts) > 1 else "" for parts in options if parts[0]}
 
 
 class Page:
+    """A parsed Markdown file. `path` is relative to the repository root."""
+
     def __init__(self, root, path):
         self.path = path
         self.blocks = []
         self.links = []  # (line, target)
-        self.codes = []  # (line, text) of `code` in a line
+        self.code_spans = []  # (line, text) of each `inline code` span
         self.anchors = set()
-        self.read(os.path.join(root, path))
+        self.parse(os.path.join(root, path))
 
-    def read(self, file):
+    def parse(self, file):
         with open(file, encoding="utf-8") as text:
             lines = text.read().splitlines()
         self.length = len(lines)
@@ -73,17 +78,17 @@ class Page:
                     self.blocks[-1].lines.append(line)
             elif match:
                 fence = match[1]
-                mark = MARK.match(lines[number - 2].strip()) if number > 1 else None
-                self.blocks.append(Block(number, match[2].strip(), mark and mark.groups()))
+                directive = DIRECTIVE.match(lines[number - 2].strip()) if number > 1 else None
+                self.blocks.append(Block(number, match[2].strip(), directive and directive.groups()))
             elif line.strip():
                 paragraph.append((number, line))
                 continue
-            self.read_paragraph(paragraph)
+            self.parse_paragraph(paragraph)
             paragraph = []
-        self.read_paragraph(paragraph)
+        self.parse_paragraph(paragraph)
 
-    def read_paragraph(self, lines):
-        """Code and links may go over the end of a line."""
+    def parse_paragraph(self, lines):
+        """Parses [(line number, text)] as a unit, because code spans and links can span lines."""
         if not lines:
             return
         text = "\n".join(line for _, line in lines)
@@ -92,8 +97,8 @@ class Page:
             return lines[0][0] + text.count("\n", 0, match.start())
 
         for match in CODE.finditer(text):
-            self.codes.append((line_of(match), " ".join(match[2].split())))
-        # Spaces instead, so that the lines can still be counted.
+            self.code_spans.append((line_of(match), " ".join(match[2].split())))
+        # Mask the code spans but keep their newlines, so that line numbers stay correct.
         without_code = CODE.sub(lambda match: re.sub(r"[^\n]", "c", match[0]), text)
         for match in LINK.finditer(without_code):
             self.links.append((line_of(match), match[1] or match[2]))
@@ -102,7 +107,7 @@ class Page:
                 self.add_anchor(match[1])
 
     def add_anchor(self, heading):
-        """As GitHub makes it of a heading."""
+        """Records the anchor that GitHub generates for the heading."""
         text = re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", heading).replace("`", "").strip().lower()
         anchor = re.sub(r"[^\w\- ]", "", text).replace(" ", "-")
         chosen, number = anchor, 0
@@ -113,7 +118,7 @@ class Page:
 
 
 def tracked_files(root):
-    """With new ones that are not ignored; outside of a repository, all."""
+    """Returns the tracked and the unignored new files, or all files if `root` is not a repository."""
     listed = subprocess.run(["git", "-C", root, "ls-files", "--cached", "--others",
                              "--exclude-standard"], capture_output=True, text=True, check=False)
     top = subprocess.run(["git", "-C", root, "rev-parse", "--show-toplevel"],
@@ -121,12 +126,12 @@ def tracked_files(root):
     if listed.returncode == 0 and top and os.path.samefile(top, root):
         names = listed.stdout.splitlines()
     else:
-        names = [os.path.relpath(os.path.join(folder, name), root)
-                 for folder, _, files in os.walk(root) for name in files]
+        names = [os.path.relpath(os.path.join(directory, name), root)
+                 for directory, _, files in os.walk(root) for name in files]
     return sorted(name for name in set(names) if os.path.isfile(os.path.join(root, name)))
 
 
 def all_pages(root=REPOSITORY):
-    """README.md and what else lies beside it, and all of docs/."""
+    """Returns a Page for each Markdown file in `root` itself and under docs/."""
     return [Page(root, name) for name in tracked_files(root)
             if name.endswith(".md") and ("/" not in name or name.startswith("docs/"))]

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Holds the documents against the program: README.md, CONTRIBUTING.md, CHANGELOG.md and docs/.
+"""Checks README.md, the other top-level Markdown files and docs/ against the program.
 
 Usage: test/docs/run.py [--graftd PATH] [--root DIR] [links | flags | commands] [PAGE...]
-  links      every link, #anchor and named page is there, every page is reached from the README
-  flags      every flag in the documents exists, and every flag of --help is in the documents
-  commands   every block of ```shell runs; its marks are told in pages.py
-Without one of these, all. Every finding is one: PAGE:LINE: what is wrong and what to do.
-Exit code 1 if there is one, 77 if this machine does not let `commands` run.
+  links      every link, #anchor and mentioned page exists, and every page is reachable from the README
+  flags      every documented flag exists, and every flag in --help is documented
+  commands   every ```shell block runs successfully; pages.py describes the directives
+By default all three checks run. Each finding is printed as "PAGE:LINE: problem; how to fix it".
+The exit code is 1 if there is a finding, and 77 if this machine cannot run `commands`.
 """
 
 import argparse
@@ -22,20 +22,20 @@ import links
 from pages import REPOSITORY, Finding, all_pages
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-PARTS = ("links", "flags", "commands")
-AT_ONCE = 2
-PAGE_S_MAX = 120
-SKIPPED = 77
+CHECKS = ("links", "flags", "commands")
+PARALLEL_PAGES = 2
+PAGE_TIMEOUT_S = 120
+EXIT_SKIPPED = 77
 
 
-def world():
-    """How to run a page with no other process and no network but its own; nothing if one cannot."""
-    spaces = ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"]
-    for command in (spaces, [*spaces, "--user", "--map-root-user"]):
+def sandbox_command():
+    """Returns a command prefix that runs a program in new namespaces, or None if that is not permitted."""
+    unshare = ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"]
+    for command in (unshare, [*unshare, "--user", "--map-root-user"]):
         try:
-            tried = subprocess.run([*command, "mount", "-o", "remount,bind,ro", "/"],
+            probe = subprocess.run([*command, "mount", "-o", "remount,bind,ro", "/"],
                                    capture_output=True, check=False)
-            if tried.returncode == 0:
+            if probe.returncode == 0:
                 return command
         except OSError:
             return None
@@ -43,26 +43,27 @@ def world():
 
 
 def run_page(command, options, page):
+    """Runs the shell blocks of one page under the `command` prefix and returns the Findings."""
     with tempfile.TemporaryDirectory(prefix="graftd-docs-") as directory:
         result = subprocess.run(
             [*command, sys.executable, os.path.join(HERE, "shells.py"), "--root", options.root,
              "--graftd", options.graftd, "--directory", directory, page.path], capture_output=True,
-            text=True, stdin=subprocess.DEVNULL, timeout=PAGE_S_MAX, check=False)
+            text=True, stdin=subprocess.DEVNULL, timeout=PAGE_TIMEOUT_S, check=False)
     print(result.stderr if result.returncode == 0 else "", end="")
     if result.returncode != 0:
         return [Finding(f"{page.path}:1: its blocks could not be run: {result.stderr.strip()}")]
-    # What a block said follows its finding, further in.
+    # Indented lines are the output of a block and belong to the preceding finding.
     return [Finding(text) for text in re.split(r"\n(?! )", result.stdout.rstrip()) if text]
 
 
 def run_commands(options, pages):
-    """The findings; nothing when this machine does not let them run."""
+    """Runs the shell blocks of the pages. Returns the Findings, or None if no sandbox is available."""
     pages = [page for page in pages if any(
-        block.language == "shell" and block.marked("excerpt") is None for block in page.blocks)]
-    command = world()
+        block.language == "shell" and block.directive_argument("excerpt") is None for block in page.blocks)]
+    command = sandbox_command()
     if command is None:
         return None
-    with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
+    with concurrent.futures.ThreadPoolExecutor(PARALLEL_PAGES) as pool:
         found = pool.map(lambda page: run_page(command, options, page), pages)
         return [finding for findings in found for finding in findings]
 
@@ -76,29 +77,29 @@ def main():
     options = parser.parse_args()
     options.root = os.path.abspath(options.root)
     options.graftd = os.path.abspath(options.graftd)
-    parts = [word for word in options.words if word in PARTS] or PARTS
-    names = [word for word in options.words if word not in PARTS]
-    if not os.access(options.graftd, os.X_OK) and parts != ["links"]:
-        print(f"docs: there is no program {options.graftd}: build it, or say where with --graftd")
+    checks = [word for word in options.words if word in CHECKS] or CHECKS
+    names = [word for word in options.words if word not in CHECKS]
+    if not os.access(options.graftd, os.X_OK) and checks != ["links"]:
+        print(f"docs: {options.graftd} is not an executable file; build it, or pass its path with --graftd")
         return 2
     pages = all_pages(options.root)
     chosen = [page for page in pages if not names or any(name in page.path for name in names)]
     found, skipped = [], False
-    if "links" in parts:
+    if "links" in checks:
         found += links.findings(options.root, pages)
-    if "flags" in parts:
+    if "flags" in checks:
         found += flags.findings(options.root, pages, options.graftd)
-    if "commands" in parts:
-        ran = run_commands(options, chosen)
-        skipped = ran is None
-        found += ran or []
+    if "commands" in checks:
+        command_findings = run_commands(options, chosen)
+        skipped = command_findings is None
+        found += command_findings or []
     for finding in found:
         print(finding)
     if skipped:
-        print("docs: SKIPPED: the commands of the documents were not run: `unshare` may make no "
+        print("docs: SKIPPED: the commands in the documentation were not run: `unshare` cannot create "
               "namespaces here; run this as root, or allow user namespaces")
-    print(f"docs: {', '.join(parts)} of {len(chosen)} pages: {len(found)} finding(s)")
-    return 1 if found else SKIPPED if skipped else 0
+    print(f"docs: {', '.join(checks)} of {len(chosen)} pages: {len(found)} finding(s)")
+    return 1 if found else EXIT_SKIPPED if skipped else 0
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plants one mistake at a time in a small tree of documents and expects exactly its finding."""
+"""Tests run.py: injects one mistake at a time into a small documentation tree and expects one finding."""
 
 import os
 import subprocess
@@ -49,134 +49,135 @@ LIMITS = """# Limits
 """
 
 
-class Documents(unittest.TestCase):
+class DocumentationChecks(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.addCleanup(self.folder.cleanup)
+        self.directory = tempfile.TemporaryDirectory()
+        self.addCleanup(self.directory.cleanup)
         self.write("README.md", README)
         self.write("docs/reference/configuration.md", SETTINGS)
         self.write("docs/reference/limits.md", LIMITS)
         self.write("graftd", PROGRAM)
-        os.chmod(os.path.join(self.folder.name, "graftd"), 0o755)
+        os.chmod(os.path.join(self.directory.name, "graftd"), 0o755)
 
     def write(self, name, text):
-        path = os.path.join(self.folder.name, name)
+        path = os.path.join(self.directory.name, name)
         os.makedirs(os.path.dirname(path), exist_ok=True)
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
 
-    def run_on_it(self, *parts):
+    def run_checks(self, *checks):
         result = subprocess.run(
-            [sys.executable, os.path.join(HERE, "run.py"), "--root", self.folder.name, "--graftd",
-             os.path.join(self.folder.name, "graftd"), *parts],
+            [sys.executable, os.path.join(HERE, "run.py"), "--root", self.directory.name, "--graftd",
+             os.path.join(self.directory.name, "graftd"), *checks],
             capture_output=True, text=True, check=False, timeout=60)
         if result.returncode == 77:
             self.skipTest(result.stdout)
         return result.returncode, result.stdout + result.stderr
 
-    def expect(self, finding, *parts):
-        code, said = self.run_on_it(*parts)
-        self.assertEqual(code, 1, said)
-        self.assertIn(finding, said)
-        self.assertIn(" 1 finding(s)", said)
+    def expect(self, finding, *checks):
+        """Runs the checks and asserts that they report exactly one finding, which contains `finding`."""
+        code, output = self.run_checks(*checks)
+        self.assertEqual(code, 1, output)
+        self.assertIn(finding, output)
+        self.assertIn(" 1 finding(s)", output)
 
-    def block(self, text, mark=""):
-        """One more at the end of the README, whose length is known."""
-        self.write("README.md", README + f"\n{mark}\n```shell\n{text}\n```\n")
+    def append_block(self, text, directive=""):
+        """Appends a shell block to the README and returns its location as "README.md:LINE"."""
+        self.write("README.md", README + f"\n{directive}\n```shell\n{text}\n```\n")
         return f"README.md:{README.count(chr(10)) + 3}"
 
-    def test_nothing_is_wrong(self):
-        code, said = self.run_on_it()
-        self.assertEqual(code, 0, said)
+    def test_correct_documentation_has_no_findings(self):
+        code, output = self.run_checks()
+        self.assertEqual(code, 0, output)
 
-    def test_a_link_to_no_file(self):
+    def test_reports_a_link_to_a_missing_file(self):
         self.write("README.md", README + "[x](docs/none.md)\n")
         self.expect("there is no docs/none.md", "links")
 
-    def test_a_link_to_no_heading(self):
+    def test_reports_a_link_to_a_missing_heading(self):
         self.write("README.md", README + "[x](docs/reference/configuration.md#none)\n")
         self.expect("docs/reference/configuration.md has #all-of-them, #settings", "links")
 
-    def test_a_picture_that_is_not_there(self):
+    def test_reports_a_missing_image(self):
         self.write("README.md", README + '<source media="(x: y)"\n  srcset="none.png">\n')
         self.expect("there is no none.png", "links")
 
-    def test_a_picture_that_is_too_large(self):
+    def test_reports_an_oversized_image(self):
         self.write("docs/large.png", "x" * 200_001)
         self.write("README.md", README + '<img alt="x" src="docs/large.png">\n')
-        self.expect("docs/large.png has 200,001 bytes; 200,000 are the limit", "links")
+        self.expect("docs/large.png has 200,001 bytes; the limit is 200,000", "links")
 
-    def test_a_script_names_a_page_that_moved(self):
+    def test_reports_a_script_that_mentions_a_missing_page(self):
         self.write("a.sh", "# see docs/old.md\n")
         self.expect("a.sh:1: there is no page docs/old.md", "links")
 
-    def test_a_page_that_nobody_finds(self):
+    def test_reports_an_unreachable_page(self):
         self.write("docs/lost.md", "# Lost\n")
-        self.expect("docs/lost.md:1: no link leads here", "links")
+        self.expect("docs/lost.md:1: this page is not reachable", "links")
 
-    def test_a_long_readme(self):
+    def test_reports_a_readme_that_is_too_long(self):
         self.write("README.md", README + "\n" * 200)
-        self.expect("200 are the limit", "links")
+        self.expect("the limit is 200", "links")
 
-    def test_commands_that_hide_in_a_block_of_text(self):
+    def test_reports_commands_in_a_text_block(self):
         self.write("README.md", README + "\n```text\ngraftd node -id a\n```\n")
-        self.expect("these are commands", "links")
+        self.expect("this block contains commands", "links")
 
-    def test_an_unknown_mark(self):
-        where = self.block("true", "<!-- run: never -->")
+    def test_reports_an_unknown_run_option(self):
+        where = self.append_block("true", "<!-- run: never -->")
         self.expect(f'{where}: "run: never" is unknown', "links")
 
-    def test_an_unknown_flag(self):
+    def test_reports_an_unknown_flag(self):
         self.write("README.md", README + "`graftd node -idd a`\n")
         self.expect("graftd node has no flag -idd", "flags")
 
-    def test_an_unknown_flag_alone(self):
+    def test_reports_an_unknown_flag_without_a_command(self):
         self.write("README.md", README + "Say `-idd`.\n")
         self.expect("graftd has no flag -idd", "flags")
 
-    def test_an_unknown_flag_in_a_block_over_two_lines(self):
-        self.block("true | graftd node -id a \\\n    -idd b >/dev/null")
+    def test_reports_an_unknown_flag_on_a_continuation_line(self):
+        self.append_block("true | graftd node -id a \\\n    -idd b >/dev/null")
         self.expect("graftd node has no flag -idd", "flags")
 
-    def test_a_flag_that_no_page_explains(self):
+    def test_reports_an_undocumented_flag(self):
         self.write("docs/reference/configuration.md", SETTINGS.replace("`-quiet`", "something"))
-        self.expect("`graftd node` has -quiet, and this page does not tell of it; its help says: "
+        self.expect("`graftd node` has -quiet, but this page does not mention it; its help text is: "
                     "say less", "flags")
 
-    def test_a_limit_whose_default_differs_from_the_help(self):
+    def test_reports_a_limit_whose_default_differs_from_the_help(self):
         self.write("docs/reference/limits.md", LIMITS.replace("2 KiB", "2,000"))
         self.expect("docs/reference/limits.md:5: the default of -bytes-max is 2,000 here, but 2048 "
                     "in `graftd node --help`", "flags")
 
-    def test_a_limit_that_is_missing_from_the_table(self):
+    def test_reports_a_limit_that_is_missing_from_the_table(self):
         self.write("docs/reference/limits.md", LIMITS.replace("`-bytes-max`", "fixed"))
         self.expect("the table has no row for -bytes-max (default 2048)", "flags")
 
-    def test_a_block_that_fails(self):
-        where = self.block("true\nls /nowhere\ntrue")
-        self.expect(f"{where}: this block ends with 2, not with 0", "commands")
+    def test_reports_a_block_that_fails(self):
+        where = self.append_block("true\nls /nowhere\ntrue")
+        self.expect(f"{where}: this block exited with 2, expected 0", "commands")
 
-    def test_a_block_that_ought_to_fail(self):
-        where = self.block("true", "<!-- run: exit 1 -->")
-        self.expect(f"{where}: this block ends with 0, not with 1", "commands")
+    def test_reports_a_block_that_succeeds_but_should_fail(self):
+        where = self.append_block("true", "<!-- run: exit 1 -->")
+        self.expect(f"{where}: this block exited with 0, expected 1", "commands")
 
-    def test_a_block_that_prints_something_else(self):
+    def test_reports_unexpected_output(self):
         self.write("README.md", README.replace("word...\n", "sword...\n"))
-        self.expect("does not print what line", "commands")
+        self.expect("does not match the expected output", "commands")
 
-    def test_a_server_that_ends(self):
-        where = self.block("echo no; exit 3", "<!-- run: server 127.0.0.1:1/ -->")
-        self.expect(f"{where}: this has to go on, but ended with 3; it said:\n    no", "commands")
+    def test_reports_a_server_that_exits(self):
+        where = self.append_block("echo no; exit 3", "<!-- run: server 127.0.0.1:1/ -->")
+        self.expect(f"{where}: this server exited early with 3; output:\n    no", "commands")
 
-    def test_a_block_that_changes_the_machine(self):
-        self.block("touch /usr/graftd-was-here")
+    def test_a_block_cannot_modify_the_host(self):
+        self.append_block("touch /usr/graftd-was-here")
         self.expect("Read-only file system", "commands")
         self.assertFalse(os.path.exists("/usr/graftd-was-here"))
 
     def test_an_excerpt_is_not_run(self):
-        self.block("false", "<!-- excerpt: it is false -->")
-        code, said = self.run_on_it("commands")
-        self.assertEqual(code, 0, said)
+        self.append_block("false", "<!-- excerpt: it is false -->")
+        code, output = self.run_checks("commands")
+        self.assertEqual(code, 0, output)
 
 
 if __name__ == "__main__":

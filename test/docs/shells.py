@@ -1,7 +1,7 @@
-"""Runs the blocks of one page, in their order, as somebody does who reads it from top to bottom.
+"""Runs the shell blocks of one page from top to bottom, as a reader would, and prints the Findings.
 
-Called by run.py, in namespaces of its own: no other process, an empty network, so that the ports
-of the documents are free and `pkill` meets nobody else. Prints its findings, one a line.
+run.py starts this script in new network, mount and PID namespaces. The ports in the documentation are
+therefore free, and `pkill` cannot reach other processes. pages.py describes the directives.
 """
 
 import argparse
@@ -22,10 +22,10 @@ import urllib.request
 
 from pages import REPOSITORY, Finding, Page
 
-BLOCK_S_MAX = 30.0
-OUTPUT_LINES_MAX = 12  # of a finding
+BLOCK_TIMEOUT_S = 30.0
+OUTPUT_LINES_MAX = 12  # lines of output shown with a finding
 
-# What a block exports, and where it goes, the next one finds again.
+# The script around each block. It passes exported variables and the working directory to the next block.
 SHELL = """\
 [ ! -f {state} ] || . {state}
 trap 'code=$?; {{ export -p; printf "cd %q\\n" "$PWD"; }} >{state}; exit $code' EXIT
@@ -35,65 +35,70 @@ trap 'echo "(exit code $? of: $BASH_COMMAND)" >&2' ERR
 """
 
 
-def open_loopback():
-    """A new network has it, but down."""
+def bring_up_loopback():
+    """Brings up the loopback interface, which is down in a new network namespace."""
     siocsifflags, up_and_running = 0x8914, 0x41
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, siocsifflags, struct.pack("16sh14x", b"lo", up_and_running))
 
 
-def shut_in(directory):
-    """Nothing outside of `directory` can be changed, whatever a page says; faults have records in
-    /run."""
-    for words in (f"-t tmpfs tmpfs {directory}", "-t tmpfs tmpfs /run", "-o remount,bind,ro /"):
-        subprocess.run(["mount", *words.split()], check=True)
+def make_root_read_only(directory):
+    """Makes the root file system read-only, except for `directory` and /run, where chaos records faults."""
+    for arguments in (f"-t tmpfs tmpfs {directory}", "-t tmpfs tmpfs /run", "-o remount,bind,ro /"):
+        subprocess.run(["mount", *arguments.split()], check=True)
 
 
-def add_card():
-    """eth0 with an address, whose other end nobody holds; whether that is possible here."""
-    return all(subprocess.run(["ip", *words.split()], capture_output=True, check=False).returncode
-               == 0 for words in ("link add eth0 type veth peer name eth1",
-                                  "address add 192.168.0.10/16 dev eth0", "link set eth0 up"))
+def create_eth0():
+    """Creates eth0 as one end of an otherwise unused veth pair. Returns False if that fails."""
+    return all(subprocess.run(["ip", *arguments.split()], capture_output=True, check=False).returncode
+               == 0 for arguments in ("link add eth0 type veth peer name eth1",
+                                      "address add 192.168.0.10/16 dev eth0", "link set eth0 up"))
 
 
-# Pages make their own, and this only asks whether a server is there.
-ANY_AUTHORITY = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-ANY_AUTHORITY.check_hostname = False
-ANY_AUTHORITY.verify_mode = ssl.CERT_NONE
+# Pages create their own CAs, and these requests only check that a server is up.
+UNVERIFIED_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+UNVERIFIED_TLS.check_hostname = False
+UNVERIFIED_TLS.verify_mode = ssl.CERT_NONE
 
 
-def ask(url):
-    """The body of a 2xx; nothing otherwise."""
+def http_get(url):
+    """Returns the response body of a GET request, or None unless the status is 2xx."""
     try:
-        with urllib.request.urlopen(url, timeout=2, context=ANY_AUTHORITY) as response:
+        with urllib.request.urlopen(url, timeout=2, context=UNVERIFIED_TLS) as response:
             return response.read()
     except (OSError, urllib.error.URLError):
         return None
 
 
-def is_settled(url):
-    """A person has a breath between two terminals; by then a new member has become a voter."""
-    if ask(url) is None:
+def is_ready(url):
+    """Returns True if `url` responds with 2xx and, for a node, no member is waiting for promotion.
+
+    A human reader is slow enough that a new member is a voter before the next command runs.
+    """
+    if http_get(url) is None:
         return False
     server = re.match(r"https?://[^/]+", url)[0]
-    status = ask(server + "/v1/status")
+    status = http_get(server + "/v1/status")
     if status is None:
-        return True  # no node
-    body = ask(server + "/v1/members") if json.loads(status)["member"] else None
+        return True  # not a graftd node
+    body = http_get(server + "/v1/members") if json.loads(status)["member"] else None
     return body is not None and all(member["role"] == "voter" or not member["promote"]
                                     for member in json.loads(body)["members"])
 
 
-def pattern_of(expected):
-    """A line "..." stands for any lines, "..." in a line for anything in it."""
+def output_pattern(expected):
+    """Compiles expected output lines to a regular expression, with "..." as a wildcard (see pages.py)."""
     lines = [r"(?:.*\n)*?" if line.strip() == "..." else
              ".*?".join(re.escape(part) for part in line.rstrip().split("...")) + r"[ ]*\n"
              for line in expected]
     return re.compile("".join(lines))
 
 
-class Reader:
-    """Somebody with one shell, and more terminals for what does not end."""
+class PageRunner:
+    """Simulates a reader with one shell, plus a further terminal for each server.
+
+    The methods that run blocks are generators of Findings. Their `where` argument is "PAGE:LINE".
+    """
 
     def __init__(self, root, program, directory):
         self.root = root
@@ -104,10 +109,10 @@ class Reader:
                             "TERM": "dumb", "USER": "reader"}
         self.outputs = 0
         self.has_cluster = False
-        self.has_card = False
+        self.has_eth0 = False
 
     def make_tree(self, program):
-        """What is built and written here does not get into the repository."""
+        """Mirrors the repository with symlinks, so that files created by a block stay out of it."""
         os.makedirs(os.path.join(self.tree, "build", "release"))
         os.symlink(program, os.path.join(self.tree, "build", "release", "graftd"))
         for name in os.listdir(self.root):
@@ -115,6 +120,7 @@ class Reader:
                 os.symlink(os.path.join(self.root, name), os.path.join(self.tree, name))
 
     def start(self, text):
+        """Starts a shell script. Returns the process and the path of its stdout; stderr is PATH.errors."""
         self.outputs += 1
         output = os.path.join(self.directory, f"{self.outputs}.out")
         script = SHELL.format(state=os.path.join(self.directory, "state"), text=text)
@@ -124,104 +130,108 @@ class Reader:
                                        env=self.environment, start_new_session=True)
         return process, output
 
-    def serve(self, block, where):
-        """Starts it and waits until it answers; what shall run only once is ended then."""
+    def run_server(self, block, where):
+        """Starts a `server` or `once` block and waits until it is ready. Then stops a `once` block."""
         process, output = self.start(block.text)
-        orders = block.orders()
-        url = orders.get("once") or orders["server"]
+        options = block.run_options()
+        url = options.get("once") or options["server"]
         url = url if url.startswith("https://") else "http://" + url
-        end = time.monotonic() + BLOCK_S_MAX
-        while not is_settled(url):
+        deadline = time.monotonic() + BLOCK_TIMEOUT_S
+        while not is_ready(url):
             if process.poll() is not None:
-                yield Finding(f"{where}: this has to go on, but ended with {process.returncode}; "
-                              f"it said:{last_lines(output)}")
+                yield Finding(f"{where}: this server exited early with {process.returncode}; "
+                              f"output:{last_lines(output)}")
                 return
-            if time.monotonic() > end:
-                yield Finding(f"{where}: {url} did not answer within {BLOCK_S_MAX:.0f} s; the "
-                              f"block said:{last_lines(output)}")
+            if time.monotonic() > deadline:
+                yield Finding(f"{where}: {url} did not respond within {BLOCK_TIMEOUT_S:.0f} s; "
+                              f"output:{last_lines(output)}")
                 return
             time.sleep(0.02)
-        if "once" in orders:
+        if "once" in options:
             os.killpg(process.pid, signal.SIGINT)
-            yield from self.await_end(process, output, where, (0, 130))
+            yield from self.wait_for_exit(process, output, where, (0, 130))
 
     def start_cluster(self):
-        """The terminals of the README."""
+        """Starts the README's server blocks."""
         self.has_cluster = True
         readme = Page(self.root, "README.md")
         for block in readme.blocks:
-            if "server" in block.orders():
-                yield from self.serve(block, f"README.md:{block.line}")
+            if "server" in block.run_options():
+                yield from self.run_server(block, f"README.md:{block.line}")
 
-    def await_end(self, process, output, where, wanted):
+    def wait_for_exit(self, process, output, where, expected_codes):
+        """Waits for the process and checks that its exit code is in `expected_codes`."""
         try:
-            code = process.wait(BLOCK_S_MAX)
+            code = process.wait(BLOCK_TIMEOUT_S)
         except subprocess.TimeoutExpired:
             os.killpg(process.pid, signal.SIGKILL)
-            yield Finding(f"{where}: this block has not ended after {BLOCK_S_MAX:.0f} s; when it "
-                          "shall go on, mark it with <!-- run: server HOST:PORT/PATH -->; it said:"
+            yield Finding(f"{where}: this block is still running after {BLOCK_TIMEOUT_S:.0f} s; if it "
+                          "is a server, mark it with <!-- run: server HOST:PORT/PATH -->; output:"
                           f"{last_lines(output)}")
             return
-        if code not in wanted:
-            yield Finding(f"{where}: this block ends with {code}, not with {wanted[0]}; it said:"
+        if code not in expected_codes:
+            yield Finding(f"{where}: this block exited with {code}, expected {expected_codes[0]}; output:"
                           f"{last_lines(output)}")
 
     def run(self, block, where, expected):
+        """Runs a block to completion. `expected` is the Block with its expected output, or None."""
         process, output = self.start(block.text)
-        found = list(self.await_end(process, output, where, [int(block.orders().get("exit") or 0)]))
+        found = list(self.wait_for_exit(process, output, where, [int(block.run_options().get("exit") or 0)]))
         yield from found
-        if not found and expected and not pattern_of(expected.lines).fullmatch(text_of(output)):
-            yield Finding(f"{where}: this block does not print what line {expected.line} says; it "
-                          f"said:{last_lines(output)}")
+        if not found and expected and not output_pattern(expected.lines).fullmatch(read_output(output)):
+            yield Finding(f"{where}: this block does not match the expected output at line "
+                          f"{expected.line}; output:{last_lines(output)}")
 
-    def read(self, page):
-        if page.path != "README.md":  # which tells how the shell finds the program
+    def run_page(self, page):
+        if page.path != "README.md":  # the README sets PATH itself
             self.environment["PATH"] = f"{self.tree}/build/release:{self.environment['PATH']}"
         for number, block in enumerate(page.blocks):
-            if block.language != "shell" or block.marked("excerpt") is not None:
+            if block.language != "shell" or block.directive_argument("excerpt") is not None:
                 continue
             where = f"{page.path}:{block.line}"
-            if (program := block.orders().get("needs")) and not shutil.which(program):
+            if (program := block.run_options().get("needs")) and not shutil.which(program):
                 print(f"SKIPPED: {where}: {program} is not installed", file=sys.stderr)
                 continue
-            if "card" in block.orders() and not self.has_card:
-                self.has_card = add_card()
-                if not self.has_card:
-                    print(f"SKIPPED: {where} and what follows: `ip link` can make no veth here",
+            if "eth0" in block.run_options() and not self.has_eth0:
+                self.has_eth0 = create_eth0()
+                if not self.has_eth0:
+                    print(f"SKIPPED: {where} and the following blocks: `ip link` cannot create a veth pair",
                           file=sys.stderr)
                     return
-            if "cluster" in block.orders() and not self.has_cluster:
+            if "cluster" in block.run_options() and not self.has_cluster:
                 yield from self.start_cluster()
-            if {"server", "once"} & set(block.orders()):
-                yield from self.serve(block, where)
+            if {"server", "once"} & set(block.run_options()):
+                yield from self.run_server(block, where)
                 continue
             following = page.blocks[number + 1:number + 2]
-            expected = [after for after in following if after.marked("prints") is not None]
+            expected = [candidate for candidate in following if candidate.directive_argument("prints") is not None]
             yield from self.run(block, where, expected[0] if expected else None)
 
 
-def text_of(output):
+def read_output(output):
+    """Returns the file's text without trailing spaces or carriage returns."""
     with open(output, encoding="utf-8", errors="replace") as file:
         text = re.sub(r"[ \t]+$", "", file.read(), flags=re.M).replace("\r", "")
     return text if text.endswith("\n") or not text else text + "\n"
 
 
 def last_lines(output):
-    lines = (text_of(output) + text_of(output + ".errors")).splitlines()[-OUTPUT_LINES_MAX:]
-    return "".join("\n    " + line[:300] for line in lines) or " nothing"
+    """Returns the last lines of a block's stdout and stderr, indented for use in a Finding."""
+    lines = (read_output(output) + read_output(output + ".errors")).splitlines()[-OUTPUT_LINES_MAX:]
+    return "".join("\n    " + line[:300] for line in lines) or " (none)"
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--root", default=REPOSITORY)
     parser.add_argument("--graftd", required=True)
-    parser.add_argument("--directory", required=True, help="an empty one")
+    parser.add_argument("--directory", required=True, help="an empty directory for temporary files")
     parser.add_argument("page")
     options = parser.parse_args()
-    open_loopback()
-    shut_in(options.directory)
-    reader = Reader(options.root, options.graftd, options.directory)
-    for finding in reader.read(Page(options.root, options.page)):
+    bring_up_loopback()
+    make_root_read_only(options.directory)
+    runner = PageRunner(options.root, options.graftd, options.directory)
+    for finding in runner.run_page(Page(options.root, options.page)):
         print(finding, flush=True)
     return 0
 

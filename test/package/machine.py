@@ -1,4 +1,4 @@
-"""Machines with Debian 12 and systemd in namespaces of their own, on one network; gone when left."""
+"""Boots disposable Debian 12 systems with systemd in Linux namespaces, optionally on a shared network."""
 
 import os
 import shutil
@@ -9,39 +9,39 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 REPOSITORY = os.path.dirname(os.path.dirname(HERE))
 ROOT = os.path.join(REPOSITORY, "build", "debian-root")
-NEEDED = ("debootstrap", "unshare", "nsenter", "ip", "setpriv")
-BOOT_S = 60
-COMMAND_S = 120
+REQUIRED_TOOLS = ("debootstrap", "unshare", "nsenter", "ip", "setpriv")
+BOOT_TIMEOUT_S = 60
+COMMAND_TIMEOUT_S = 120
 
 
 class Failed(Exception):
-    pass
+    """A command failed, which fails the test."""
 
 
-class Impossible(Exception):
-    """This machine lacks a privilege, a tool or a part of its kernel; nobody's fault."""
+class Unsupported(Exception):
+    """This machine lacks a privilege, tool or kernel feature, so the test is skipped."""
 
 
-def run(*command, timeout=COMMAND_S):
-    """Its output, errors among it."""
+def run(*command, timeout=COMMAND_TIMEOUT_S):
+    """Runs `command` and returns its combined stdout and stderr. Raises Failed on an error or timeout."""
     try:
         result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                 text=True, stdin=subprocess.DEVNULL, timeout=timeout, check=False)
     except subprocess.TimeoutExpired as error:
-        told = (error.stdout or b"").decode(errors="replace")
-        raise Failed(f"{' '.join(command)}: still runs after {timeout} s\n{told}") from error
+        output = (error.stdout or b"").decode(errors="replace")
+        raise Failed(f"{' '.join(command)}: still running after {timeout} s\n{output}") from error
     if result.returncode != 0:
         raise Failed(f"{' '.join(command)}: {result.returncode}\n{result.stdout}")
     return result.stdout
 
 
 def make_root():
-    """A fresh Debian 12 with systemd and little else, once; the machines write beside it."""
+    """Creates a minimal Debian 12 root file system in ROOT, unless it exists. Machines do not modify it."""
     if os.geteuid() != 0:
-        raise Impossible("machines need root")
-    missing = [tool for tool in NEEDED if not shutil.which(tool)]
+        raise Unsupported("booting a test machine needs root")
+    missing = [tool for tool in REQUIRED_TOOLS if not shutil.which(tool)]
     if missing:
-        raise Impossible(f"{', '.join(missing)} missing; scripts/install-deps.sh machines installs it")
+        raise Unsupported(f"{', '.join(missing)} missing; scripts/install-deps.sh machines installs it")
     if os.path.isdir(ROOT):
         return
     new = ROOT + ".new"
@@ -50,30 +50,30 @@ def make_root():
     try:
         run(os.path.join(REPOSITORY, "scripts", "debootstrap.sh"), new, "systemd-sysv", timeout=900)
     except Failed as error:
-        raise Impossible(f"no root could be made:\n{error}") from error
+        raise Unsupported(f"cannot create the root file system:\n{error}") from error
     os.rename(new, ROOT)
 
 
 class Network:
-    """A bridge in a network namespace of its own, so that nothing of this machine is touched."""
+    """A context manager for a bridge in its own network namespace. The host's network is unchanged."""
 
     def __enter__(self):
-        self.holder = subprocess.Popen(
+        self.namespace_holder = subprocess.Popen(
             ["unshare", "--net", "sh", "-c", "ip link add br0 type bridge && ip link set br0 up && "
              "echo ready && exec sleep infinity"], stdout=subprocess.PIPE, stdin=subprocess.DEVNULL)
-        if self.holder.stdout.readline() != b"ready\n":
+        if self.namespace_holder.stdout.readline() != b"ready\n":
             self.__exit__()
-            raise Impossible("no network namespace with a bridge can be made here")
+            raise Unsupported("cannot create a network namespace with a bridge")
         return self
 
     def __exit__(self, *_):
-        self.holder.kill()
-        self.holder.wait()
+        self.namespace_holder.kill()
+        self.namespace_holder.wait()
 
     def connect(self, pid, address):
-        """eth0 for the machine whose first process that is."""
+        """Adds eth0 with `address` to the machine whose init process is `pid`, and attaches the bridge."""
         port = "v" + address.rsplit(".", 1)[1]
-        run("nsenter", "--net", "--target", str(self.holder.pid), "sh", "-c",
+        run("nsenter", "--net", "--target", str(self.namespace_holder.pid), "sh", "-c",
             f"ip link add {port} type veth peer name eth0 netns {pid} && "
             f"ip link set {port} master br0 up")
         run("nsenter", "--net", "--target", str(pid), "sh", "-c",
@@ -81,7 +81,7 @@ class Network:
 
 
 class Machine:
-    """Boots at once; `sh` is a shell on it."""
+    """A system that starts booting when it is constructed. Entering the context waits for the boot."""
 
     def __init__(self, name):
         self.name = name
@@ -93,14 +93,14 @@ class Machine:
 
     def __enter__(self):
         try:
-            self.await_boot()
+            self.wait_for_boot()
         except BaseException:
             self.__exit__()
             raise
         return self
 
     def __exit__(self, *_):
-        # With the first process of a namespace all others end, and with them its mounts.
+        # Killing init kills every process in the PID namespace, which also releases the mounts.
         if self.pid:
             os.kill(self.pid, 9)
         else:
@@ -108,38 +108,39 @@ class Machine:
         self.process.wait()
         run(os.path.join(HERE, "boot.sh"), "--clean", self.directory)
 
-    def await_boot(self):
-        end = time.monotonic() + BOOT_S
+    def wait_for_boot(self):
+        deadline = time.monotonic() + BOOT_TIMEOUT_S
         while True:
-            self.pid = self.pid or self.find_first_process()
-            # "degraded": a unit of Debian's found no device, or the like.
+            self.pid = self.pid or self.find_init_pid()
+            # Accept "degraded": some of Debian's units fail here, for example for lack of a device.
             if self.pid and self.sh("systemctl is-system-running || true").strip() in (
                     "running", "degraded"):
                 return
             if self.process.poll() is not None:
                 text = self.process.stdout.read().decode()
-                raise Impossible(f"systemd does not start here as the first process:\n{text}")
-            if time.monotonic() > end:
+                raise Unsupported(f"systemd cannot run as init here:\n{text}")
+            if time.monotonic() > deadline:
                 raise Failed(f"{self.name} did not boot:\n" + self.sh("systemctl --failed || true"))
             time.sleep(0.05)
 
-    def find_first_process(self):
-        """unshare's only child, once it has become systemd."""
+    def find_init_pid(self):
+        """Returns the PID of unshare's only child once it runs systemd, otherwise None."""
         found = subprocess.run(["ps", "--ppid", str(self.process.pid), "-o", "pid=,comm="],
                                capture_output=True, text=True, check=False).stdout.split()
         return int(found[0]) if found[1:] == ["systemd"] else None
 
     def inside(self, *command):
+        """Returns the arguments that run `command` on this machine."""
         return ["nsenter", "--target", str(self.pid), "--mount", "--uts", "--ipc", "--net", "--pid",
                 "--root", "--wd", "env", "-i", "HOME=/root",
                 "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", *command]
 
-    def sh(self, script, timeout=COMMAND_S):
-        """As typed by root in /root, one line after the other; ends where one fails."""
+    def sh(self, script, timeout=COMMAND_TIMEOUT_S):
+        """Runs a bash script as root in /root and returns its output. Raises Failed at the first error."""
         return run(*self.inside("bash", "-ec", "cd\n" + script), timeout=timeout)
 
-    def bring(self, file):
-        """Copies a file of this machine into /root."""
+    def copy_in(self, file):
+        """Copies a file from the host into the machine's /root."""
         with open(file, "rb") as source:
             subprocess.run(self.inside("tee", "/root/" + os.path.basename(file)), stdin=source,
                            stdout=subprocess.DEVNULL, check=True)

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""The package: made, looked through by lintian, and used on fresh machines as the documents say.
+"""Builds the Debian package, checks it with lintian and installs it as docs/operations/deployment.md does.
 
-Usage: test/package/run.py [--graftd PATH] [STEP...]    STEP: a part of the name of a step
-The machines have Debian 12, systemd and no internet (machine.py). What cannot run here says so
-loudly, and the whole then ends with 77.
+Usage: test/package/run.py [--graftd PATH] [STEP...]
+  STEP   part of the name of a step_* function (default: all steps)
+The test machines (machine.py) run Debian 12 with systemd and have no internet access. A step that cannot
+run here is skipped, and the exit code is then 77.
 """
 
 import argparse
@@ -20,17 +21,17 @@ import traceback
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
-from machine import REPOSITORY, Failed, Impossible, Machine, Network, make_root, run  # noqa: E402
+from machine import REPOSITORY, Failed, Unsupported, Machine, Network, make_root, run  # noqa: E402
 
 PAGE = os.path.join(REPOSITORY, "docs", "operations", "deployment.md")
 OUTPUT = os.path.join(REPOSITORY, "build", "package")
 PACKAGE_BYTES_MAX = 10_000_000
 COMMANDS_MAX = 9
-EXPOSURE_MAX = 2.0  # of 10, as `systemd-analyze security` counts
+EXPOSURE_MAX = 2.0  # the score of `systemd-analyze security`, from 0 (best) to 10
 
 
-def blocks(where):
-    """The commands that the page has for these machines, as one script."""
+def documented_script(where):
+    """Returns the page's blocks marked "test/package runs it WHERE", joined into one script."""
     with open(PAGE, encoding="utf-8") as text:
         found = re.findall(r"<!-- excerpt: test/package runs it " + where +
                            r" -->\n```shell\n(.*?)```", text.read(), re.DOTALL)
@@ -38,35 +39,36 @@ def blocks(where):
     return "".join(found)
 
 
-def wait_until(what, condition, deadline_s=30.0):
-    end = time.monotonic() + deadline_s
+def wait_until(description, condition, deadline_s=30.0):
+    deadline = time.monotonic() + deadline_s
     while not condition():
-        assert time.monotonic() < end, f"{what} did not happen within {deadline_s} s"
+        assert time.monotonic() < deadline, f"{description} did not happen within {deadline_s} s"
         time.sleep(0.1)
 
 
 def package():
-    """The one without debug symbols."""
-    made = glob.glob(os.path.join(OUTPUT, "graftd_*.deb"))
-    if not made:
-        raise Impossible("there is no package")
-    return made[0]
+    """Returns the path of the main package (not the one with debug symbols)."""
+    paths = glob.glob(os.path.join(OUTPUT, "graftd_*.deb"))
+    if not paths:
+        raise Unsupported("there is no package")
+    return paths[0]
 
 
-def voters(machine, endpoints=""):
+def voter_count(machine, endpoints=""):
+    """Returns the number of voters. `endpoints` is an optional line that exports GRAFTD_ENDPOINTS."""
     return machine.sh(endpoints + "graftd client members").count("voter")
 
 
-def nodes_on_page(machine):
+def vizor_node_count(machine):
     text = run("nsenter", "--net", "--target", str(machine.pid), "curl", "-fsS", "-m", "10",
                "http://127.0.0.1:8090/api/status")
     return len(json.loads(text)["state"].get("nodes") or {})
 
 
-def step_01_it_is_made(options):
+def step_01_the_package_builds(options):
     shutil.rmtree(OUTPUT, ignore_errors=True)
     if not shutil.which("dh"):
-        raise Impossible("debhelper is missing; scripts/install-deps.sh machines installs it")
+        raise Unsupported("debhelper is missing; scripts/install-deps.sh machines installs it")
     run(os.path.join(REPOSITORY, "scripts", "package.sh"), "--binary", options.graftd,
         timeout=600)
     size = os.path.getsize(package())
@@ -75,49 +77,49 @@ def step_01_it_is_made(options):
     assert size < PACKAGE_BYTES_MAX, size
 
 
-def step_02_lintian_has_no_objection(_):
+def step_02_lintian_reports_no_warnings(_):
     if not shutil.which("lintian"):
-        raise Impossible("lintian is missing; scripts/install-deps.sh machines installs it")
-    print(run("lintian", "--allow-root", "--fail-on", "error,warning", package()), end="")
+        raise Unsupported("lintian is missing; scripts/install-deps.sh machines installs it")
+    print(run("lintian", "--allow-root", "--fail-on", "error,warning", package()), deadline="")
 
 
-def step_03_the_examples_name_flags_that_exist(options):
-    known = run(options.graftd, "node", "--help")
+def step_03_the_examples_use_existing_flags(options):
+    help_text = run(options.graftd, "node", "--help")
     files = glob.glob(os.path.join(REPOSITORY, "container/debian/examples/**/*.conf"),
                       recursive=True)
     assert files
     for file in files:
         with open(file, encoding="utf-8") as text:
             for flag in re.findall(r"^#?([a-z-]+) = ", text.read(), re.M):
-                assert f"\n  -{flag} " in known, f"{file}: there is no flag {flag}"
+                assert f"\n  -{flag} " in help_text, f"{file}: there is no flag {flag}"
 
 
 def step_04_three_members_on_one_machine(_):
     make_root()
-    script = blocks("on a machine alone")
+    script = documented_script("on a machine alone")
     commands = len(script.splitlines())
     assert commands <= COMMANDS_MAX, commands
     with Machine("alone") as machine:
-        machine.bring(package())
+        machine.copy_in(package())
         begin = time.monotonic()
-        told = machine.sh(script)
-        print(f"  {commands} commands to a key that is read; {time.monotonic() - begin:.1f} s")
-        assert re.search(r"^node[012] 127\.0\.0\.1:1100[012]$", told, re.M), told
-        assert re.search(r"^blue$", told, re.M), told
+        output = machine.sh(script)
+        print(f"  {commands} commands from installation to the first read; {time.monotonic() - begin:.1f} s")
+        assert re.search(r"^node[012] 127\.0\.0\.1:1100[012]$", output, re.M), output
+        assert re.search(r"^blue$", output, re.M), output
         endpoints = re.search(r"^export .*\n", script, re.M)[0]
-        # People read before they go on; a member that has just come does not count yet.
-        wait_until("three voters", lambda: voters(machine, endpoints) == 3)
-        machine.sh(endpoints + blocks("then"))
+        # A new member starts as a learner. A human reader is slow enough not to need this wait.
+        wait_until("three voters", lambda: voter_count(machine, endpoints) == 3)
+        machine.sh(endpoints + documented_script("then"))
         assert machine.sh(endpoints + "graftd client get color") == "green\n"
-        wait_until("three nodes on the page", lambda: nodes_on_page(machine) == 3)
-        assert completed(machine, endpoints, "graftd client members remove ") == {
+        wait_until("three nodes in vizor", lambda: vizor_node_count(machine) == 3)
+        assert completions(machine, endpoints, "graftd client members remove ") == {
             "node0", "node1", "node2"}
-        look_at_the_services(machine)
-        replace_and_remove(machine, endpoints)
+        check_services(machine)
+        check_reinstall_and_remove(machine, endpoints)
 
 
-def completed(machine, endpoints, line):
-    """What bash offers when the key for it is pressed behind this line."""
+def completions(machine, endpoints, line):
+    """Returns the set of words that bash completion offers at the end of `line`."""
     words = line.split(" ")
     return set(machine.sh(f"""{endpoints}
 . /usr/share/bash-completion/completions/graftd
@@ -126,18 +128,19 @@ _graftd graftd
 printf '%s\\n' "${{COMPREPLY[@]}}" """).split())
 
 
-def look_at_the_services(machine):
+def check_services(machine):
+    """Checks the user, file limit, restart count and sandboxing of the systemd units."""
     for unit in ("graftd@node1", "graftd-vizor"):
-        told = machine.sh(f"systemctl show -p NRestarts,User,LimitNOFILE {unit}; "
-                          f"systemd-analyze security --no-pager {unit} | tail -n 1")
-        assert {"NRestarts=0", "User=graftd", "LimitNOFILE=65536"} <= set(told.split()), told
-        exposure = float(re.search(r"exposure level for \S+ ([\d.]+)", told)[1])
+        output = machine.sh(f"systemctl show -p NRestarts,User,LimitNOFILE {unit}; "
+                            f"systemd-analyze security --no-pager {unit} | tail -n 1")
+        assert {"NRestarts=0", "User=graftd", "LimitNOFILE=65536"} <= set(output.split()), output
+        exposure = float(re.search(r"exposure level for \S+ ([\d.]+)", output)[1])
         print(f"  {unit}: exposure {exposure}")
-        assert exposure <= EXPOSURE_MAX, told
+        assert exposure <= EXPOSURE_MAX, output
 
 
-def replace_and_remove(machine, endpoints):
-    """The same package once more, as an upgrade does it, and away with it; the data stays."""
+def check_reinstall_and_remove(machine, endpoints):
+    """Checks that reinstalling restarts the nodes, and that removal keeps data and configuration."""
     pid = "systemctl show -p MainPID --value graftd@node1"
     before = machine.sh(pid)
     machine.sh("apt install --reinstall ./graftd_*.deb")
@@ -154,24 +157,24 @@ def step_05_three_machines(_):
     with Network() as network, concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
         machines = list(pool.map(Machine, names))
         try:
-            list(pool.map(Machine.await_boot, machines))
+            list(pool.map(Machine.wait_for_boot, machines))
             for number, machine in enumerate(machines, 1):
                 network.connect(machine.pid, f"10.0.0.{number}")
-                # Debian's installer gives a machine's own name this address.
+                # Debian's installer maps the machine's own host name to 127.0.1.1.
                 machine.sh(f"echo 127.0.1.1 {machine.name} >>/etc/hosts\n" + "".join(
                     f"echo 10.0.0.{other} {name} >>/etc/hosts\n"
                     for other, name in enumerate(names, 1) if name != machine.name))
-                machine.bring(package())
-            each = blocks("on each machine")
-            list(pool.map(lambda machine: machine.sh(each), machines))
-            told = machines[1].sh(blocks("on one machine"))
-            assert re.search(r"^blue$", told, re.M), told
-            assert re.search(r"^kv[123] 10\.0\.0\.[123]:11000$", told, re.M), told
-            wait_until("three voters", lambda: voters(machines[1]) == 3)
-            machines[0].sh(blocks("on the first machine"))
+                machine.copy_in(package())
+            install_script = documented_script("on each machine")
+            list(pool.map(lambda machine: machine.sh(install_script), machines))
+            output = machines[1].sh(documented_script("on one machine"))
+            assert re.search(r"^blue$", output, re.M), output
+            assert re.search(r"^kv[123] 10\.0\.0\.[123]:11000$", output, re.M), output
+            wait_until("three voters", lambda: voter_count(machines[1]) == 3)
+            machines[0].sh(documented_script("on the first machine"))
             for machine in machines:
-                machine.sh(blocks("on each machine in turn"))
-            wait_until("three nodes on the page", lambda: nodes_on_page(machines[0]) == 3)
+                machine.sh(documented_script("on each machine in turn"))
+            wait_until("three nodes in vizor", lambda: vizor_node_count(machines[0]) == 3)
             machines.pop(0).__exit__()
             machines[0].sh("export GRAFTD_ENDPOINTS=kv1,kv2,kv3\ngraftd client put color green")
             assert machines[1].sh("graftd client get color") == "green\n"
@@ -194,7 +197,7 @@ def main():
         begin = time.monotonic()
         try:
             step(options)
-        except Impossible as error:
+        except Unsupported as error:
             print(f"SKIPPED {name}: {error}", flush=True)
             skipped += 1
             continue

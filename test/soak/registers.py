@@ -1,9 +1,8 @@
-"""Clients that write and read single registers, and know at once when an answer is wrong.
+"""The workload of the soak test: clients that write and read registers and check every response.
 
-Each key has one writer, which writes 1, 2, 3 and so on. So a read may give any number from the last
-one acknowledged before it began to the last one sent before it ended, and a read that begins after
-another one has ended may not give less than that one did. For registers with one writer this is
-linearizability.
+Each key has one writer, which writes 1, 2, 3 and so on. A read must return a value between the last one
+acknowledged before the read began and the last one sent before it ended. It must also not return less
+than any read that ended before it began. For single-writer registers, this is linearizability.
 """
 
 import http.client
@@ -15,19 +14,22 @@ import time
 WRITERS = 4
 READERS = 4
 PAUSE_S = 0.004
-PAUSE_AFTER_REFUSAL_S = 0.05
-REQUEST_S = 4
+RETRY_PAUSE_S = 0.05
+REQUEST_TIMEOUT_S = 4
 
 
 class Register:
+    """Tracks the range of values that a read of one key may return. Thread-safe."""
+
     def __init__(self, key):
         self.key = key
         self.lock = threading.Lock()
         self.sent = 0
         self.acknowledged = 0
-        self.read = 0  # the highest that a read has given
+        self.highest_read = 0  # the highest value that any read has returned
 
     def begin_write(self):
+        """Returns the next value to write."""
         with self.lock:
             self.sent += 1
             return self.sent
@@ -37,33 +39,34 @@ class Register:
             self.acknowledged = max(self.acknowledged, number)
 
     def begin_read(self):
+        """Returns the lowest value that a read starting now may return."""
         with self.lock:
-            return max(self.acknowledged, self.read)
+            return max(self.acknowledged, self.highest_read)
 
-    def end_read(self, least, number, where):
-        """A sentence when the answer is wrong."""
+    def end_read(self, lowest, number, source):
+        """Records a read. Returns an error message if `number` is out of range, otherwise ""."""
         with self.lock:
-            most = self.sent
-            self.read = max(self.read, number)
-        if least <= number <= most:
+            highest = self.sent
+            self.highest_read = max(self.highest_read, number)
+        if lowest <= number <= highest:
             return ""
-        return f"{self.key}: {where} answered {number}; it had to be from {least} to {most}"
+        return f"{self.key}: {source} returned {number}, expected {lowest} to {highest}"
 
 
 class Clients:
-    """A context manager: threads that write and read until it ends."""
+    """A context manager that runs the writer and reader threads. `violations` collects invalid reads."""
 
     def __init__(self, ports, keys, seed):
-        self.ports = ports  # by the node's number
+        self.ports = ports  # the HTTP port of each node
         self.registers = [Register(f"soak-{number}") for number in range(keys)]
         self.stop = threading.Event()
-        self.wrong = []
-        self.counts = {"writes": 0, "reads": 0, "refused": 0, "unknown": 0}
-        self.counting = threading.Lock()
-        writers = [threading.Thread(target=self.write, args=(part, seed))
-                   for part in range(WRITERS)]
-        readers = [threading.Thread(target=self.read_some, args=(part, seed))
-                   for part in range(READERS)]
+        self.violations = []
+        self.counts = {"writes": 0, "reads": 0, "rejected": 0, "unknown": 0}
+        self.counts_lock = threading.Lock()
+        writers = [threading.Thread(target=self.write_loop, args=(index, seed))
+                   for index in range(WRITERS)]
+        readers = [threading.Thread(target=self.read_loop, args=(index, seed))
+                   for index in range(READERS)]
         self.threads = writers + readers
 
     def __enter__(self):
@@ -76,56 +79,56 @@ class Clients:
         for thread in self.threads:
             thread.join()
 
-    def count(self, what):
-        with self.counting:
-            self.counts[what] += 1
+    def count(self, outcome):
+        with self.counts_lock:
+            self.counts[outcome] += 1
 
-    def write(self, part, seed):
-        """The registers of one writer, in turn; each write once, in a session of its own."""
-        chance = random.Random(f"{seed} writer {part}")
-        mine = self.registers[part::WRITERS]
+    def write_loop(self, index, seed):
+        """Writes this writer's share of the registers. Its session makes each write apply once."""
+        rng = random.Random(f"{seed} writer {index}")
+        own_registers = self.registers[index::WRITERS]
         sequence = 0
         while not self.stop.is_set():
-            register = chance.choice(mine)
+            register = rng.choice(own_registers)
             number = register.begin_write()
             sequence += 1
-            session = {"Idempotency-Key": f"soak-{seed}-{part}:{sequence}"}
+            session = {"Idempotency-Key": f"soak-{seed}-{index}:{sequence}"}
             while not self.stop.is_set():
-                # Until its outcome is known: the session makes repeating harmless.
-                status = self.ask(chance, "POST", f"/key?timeout={REQUEST_S - 1}s",
-                                  json.dumps({register.key: str(number)}), session)[0]
+                # Retry until the write succeeds. The session deduplicates the retries.
+                status = self.request(rng, "POST", f"/key?timeout={REQUEST_TIMEOUT_S - 1}s",
+                                      json.dumps({register.key: str(number)}), session)[0]
                 if status == 200:
                     register.end_write(number)
                     self.count("writes")
                     break
-                self.count("unknown" if status in (0, 504) else "refused")
-                time.sleep(PAUSE_AFTER_REFUSAL_S)
+                self.count("unknown" if status in (0, 504) else "rejected")
+                time.sleep(RETRY_PAUSE_S)
             time.sleep(PAUSE_S)
 
-    def read_some(self, part, seed):
-        chance = random.Random(f"{seed} reader {part}")
+    def read_loop(self, index, seed):
+        rng = random.Random(f"{seed} reader {index}")
         while not self.stop.is_set():
-            self.read(chance, chance.choice(self.registers))
+            self.read(rng, rng.choice(self.registers))
             time.sleep(PAUSE_S)
 
-    def read(self, chance, register, port=None):
-        """Whether there was an answer."""
-        least = register.begin_read()
-        status, body, port = self.ask(chance, "GET", f"/key/{register.key}?timeout=2s", port=port)
+    def read(self, rng, register, port=None):
+        """Reads and checks a register on `port` or a random node. Returns False if the request failed."""
+        lowest = register.begin_read()
+        status, body, port = self.request(rng, "GET", f"/key/{register.key}?timeout=2s", port=port)
         if status not in (200, 404):
-            self.count("refused")
+            self.count("rejected")
             return False
         number = 0 if status == 404 else int(json.loads(body)[register.key])
-        wrong = register.end_read(least, number, f"the node on port {port}")
-        if wrong:
-            self.wrong.append(wrong)
+        violation = register.end_read(lowest, number, f"the node on port {port}")
+        if violation:
+            self.violations.append(violation)
         self.count("reads")
         return True
 
-    def ask(self, chance, method, path, body=None, headers=None, port=None):
-        """Status (0: no answer), body and the port that was asked."""
-        port = port or chance.choice(self.ports)
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=REQUEST_S)
+    def request(self, rng, method, path, body=None, headers=None, port=None):
+        """Sends a request to `port` or a random node. Returns (status or 0, body, port)."""
+        port = port or rng.choice(self.ports)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=REQUEST_TIMEOUT_S)
         try:
             connection.request(method, path, body, headers or {})
             response = connection.getresponse()

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Real nodes under load and faults, for as long as wished; nothing may be wrong, lost or growing.
+"""Runs real nodes under load and faults, and checks for invalid reads, lost writes and resource leaks.
 
 Usage: scripts/soak.sh [--minutes N] [--seed N] [--only FAULT[,FAULT]]
-Each round is one fault, drawn from the seed, and its end: kill, stop, pause, cut, wipe, transfer,
-remove, and with root full (a disk without space). After it a majority must write again, all nodes
-must be level, and every register must hold what was acknowledged. A vizor watches all events, and no
-property of Raft may be violated. Memory, descriptors and disk of the nodes must not go up for ever.
+Each round injects and then heals one fault, chosen by the seed: kill, stop, pause, partition, wipe,
+transfer, remove or full (a full disk; needs root). After each round, writes must succeed, all nodes must
+be voters, and every node must return the acknowledged value of every register. vizor receives all events
+and must find no violated Raft invariant. Memory, file descriptors and disk use must not keep growing.
 """
 
 import argparse
@@ -27,108 +27,109 @@ from registers import Clients  # noqa: E402
 
 KEYS = 200
 NODES = 3
-HEAL_S = 60
-# A step that takes longer is told with what the nodes say of themselves then.
-SLOW_S = 15
+RECOVERY_TIMEOUT_S = 60
+# If a step takes longer than this, the status and stderr of every node are printed.
+SLOW_STEP_S = 15
 DISK_RESERVE = 8 << 20
-# More than chance, over the second half of a run: part of the level, or so much in all.
+# The allowed growth over the second half of a run: (fraction of the mean, absolute amount), whichever
+# is larger.
 GROWTH_MAX = {"memory": (0.15, 8 << 20), "descriptors": (0.0, 12), "disk": (0.25, 32 << 20)}
 
 
 class Nemesis:
-    """One fault at a time; each ends with the cluster as it was."""
+    """Injects faults. Each fault is a method that also heals the fault before it returns."""
 
-    def __init__(self, cluster, chance, disk):
+    def __init__(self, cluster, rng, disk):
         self.cluster = cluster
-        self.chance = chance
-        self.disk = disk  # of node0, if it has one of its own
+        self.rng = rng
+        self.disk = disk  # node0's SmallDisk, or None
 
-    def any_node(self):
-        return self.chance.choice(self.cluster.nodes)
+    def random_node(self):
+        return self.rng.choice(self.cluster.nodes)
 
-    def let_pass(self, least_s=0.5, most_s=4.0):
-        time.sleep(self.chance.uniform(least_s, most_s))
+    def sleep_randomly(self, min_s=0.5, max_s=4.0):
+        time.sleep(self.rng.uniform(min_s, max_s))
 
-    def start_again(self, node):
+    def restart(self, node):
         others = [f"127.0.0.1:{other.http_port}" for other in self.cluster.nodes
                   if other is not node]
         node.start("-join", ",".join(others))
 
     @staticmethod
-    def empty(node):
-        """Not the directory itself: it may be a disk of its own."""
+    def delete_data(node):
+        """Deletes the node's files but keeps its data directory, which may be a mount point."""
         for name in os.listdir(node.directory):
             os.remove(os.path.join(node.directory, name))
 
     def kill(self):
-        node = self.any_node()
+        node = self.random_node()
         node.kill()
-        self.let_pass()
-        self.start_again(node)
+        self.sleep_randomly()
+        self.restart(node)
 
     def stop(self):
-        node = self.any_node()
-        assert node.terminate() == 0, f"{node} did not end well:\n{node.stderr()[-1000:]}"
-        self.let_pass()
-        self.start_again(node)
+        node = self.random_node()
+        assert node.terminate() == 0, f"{node} did not exit cleanly:\n{node.stderr()[-1000:]}"
+        self.sleep_randomly()
+        self.restart(node)
 
     def pause(self):
-        node = self.any_node()
+        node = self.random_node()
         node.process.send_signal(signal.SIGSTOP)
-        self.let_pass()
+        self.sleep_randomly()
         node.process.send_signal(signal.SIGCONT)
 
-    def cut(self):
-        node = self.any_node()
-        on = ("-on", f"node:{node.id}@127.0.0.1:{node.http_port}")
-        assert run_graftd("chaos", "isolate", *on).returncode == 0
-        self.let_pass()
-        assert run_graftd("chaos", "clear", *on).returncode == 0
+    def partition(self):
+        node = self.random_node()
+        target = ("-on", f"node:{node.id}@127.0.0.1:{node.http_port}")
+        assert run_graftd("chaos", "isolate", *target).returncode == 0
+        self.sleep_randomly()
+        assert run_graftd("chaos", "clear", *target).returncode == 0
 
     def wipe(self):
-        node = self.any_node()
+        node = self.random_node()
         node.kill()
-        self.empty(node)
-        self.let_pass()
-        self.start_again(node)
+        self.delete_data(node)
+        self.sleep_randomly()
+        self.restart(node)
 
     def transfer(self):
         self.cluster.client("leader", "transfer")
 
     def remove(self):
-        """A member is taken out, ends by itself, and comes back as a new one."""
-        node = self.any_node()
+        """Removes a member, waits for its process to exit, and lets it rejoin as a new member."""
+        node = self.random_node()
         removed = self.cluster.client("members", "remove", node.id)
         if removed.returncode != 0:
-            # Refused, or carried out and the answer got lost; what the members say decides.
+            # The removal was rejected, or its response was lost. The member list shows which.
             print(f"soak: {node} was not removed: {removed.stderr.strip()}", flush=True)
-            members = wait_until("an answer about the members", self.cluster.members, HEAL_S)
+            members = wait_until("the member list", self.cluster.members, RECOVERY_TIMEOUT_S)
             if any(member["id"] == node.id for member in members):
                 return
-        wait_until(f"the end of {node} after its removal", lambda: not node.alive(), HEAL_S)
-        self.empty(node)
-        self.start_again(node)
+        wait_until(f"the exit of {node} after its removal", lambda: not node.alive(), RECOVERY_TIMEOUT_S)
+        self.delete_data(node)
+        self.restart(node)
 
     def full(self):
         self.disk.fill()
-        self.let_pass(2.0, 6.0)
+        self.sleep_randomly(2.0, 6.0)
         self.disk.free()
 
 
 class Gauges:
-    """Of the node that has most, once a round."""
+    """Samples the resource use once per round. Each sample is the maximum over all nodes."""
 
     def __init__(self, cluster):
         self.cluster = cluster
         self.samples = {name: [] for name in GROWTH_MAX}
 
     def sample(self):
-        of_nodes = [self.of(node) for node in self.cluster.nodes]
+        usages = [self.usage(node) for node in self.cluster.nodes]
         for name, series in self.samples.items():
-            series.append(max(figures[name] for figures in of_nodes))
+            series.append(max(node_usage[name] for node_usage in usages))
 
     @staticmethod
-    def of(node):
+    def usage(node):
         pid = node.process.pid
         with open(f"/proc/{pid}/statm", encoding="ascii") as file:
             resident = int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
@@ -137,20 +138,23 @@ class Gauges:
                 "disk": sum(os.path.getsize(path) for path in files)}
 
     def growths(self):
-        """Name, level, growth by a straight line through the second half, and whether too much."""
+        """Yields (name, mean, growth, whether the growth exceeds GROWTH_MAX) for each resource.
+
+        Uses the second half of the samples. The growth comes from a linear regression.
+        """
         for name, series in self.samples.items():
             half = series[len(series) // 2:]
-            level = statistics.mean(half)
+            mean = statistics.mean(half)
             slope = statistics.linear_regression(range(len(half)), half).slope
             growth = slope * (len(half) - 1)
-            part, least = GROWTH_MAX[name]
-            yield name, level, growth, growth > max(part * level, least)
+            fraction, absolute = GROWTH_MAX[name]
+            yield name, mean, growth, growth > max(fraction * mean, absolute)
 
 
 class Soak:
     def __init__(self, options):
         self.options = options
-        self.chance = random.Random(options.seed)
+        self.rng = random.Random(options.seed)
         self.rounds = 0
 
     def run(self):
@@ -160,43 +164,44 @@ class Soak:
                 with SmallDisk(cluster.nodes[0].directory) as disk:
                     return self.run_with(cluster, vizor, disk)
             except unittest.SkipTest as reason:
-                print(f"soak: nothing is filled: {reason}")
+                print(f"soak: skipping the fault 'full': {reason}")
                 return self.run_with(cluster, vizor, None)
 
     def run_with(self, cluster, vizor, disk):
         cluster.start()
-        faults = ["kill", "stop", "pause", "cut", "wipe", "transfer", "remove"]
+        faults = ["kill", "stop", "pause", "partition", "wipe", "transfer", "remove"]
         faults = [fault for fault in faults + ["full"] * (disk is not None)
                   if not self.options.only or fault in self.options.only.split(",")]
-        nemesis, gauges = Nemesis(cluster, self.chance, disk), Gauges(cluster)
-        end = time.monotonic() + 60 * self.options.minutes
+        nemesis, gauges = Nemesis(cluster, self.rng, disk), Gauges(cluster)
+        deadline = time.monotonic() + 60 * self.options.minutes
         with Clients([node.http_port for node in cluster.nodes], KEYS, self.options.seed) as load:
-            while time.monotonic() < end or self.rounds < len(faults):
-                # Each fault once before any comes again.
+            while time.monotonic() < deadline or self.rounds < len(faults):
+                # Run each fault once before choosing at random.
                 fault = (faults[self.rounds] if self.rounds < len(faults)
-                         else self.chance.choice(faults))
-                self.one_round(cluster, vizor, nemesis, gauges, load, fault)
+                         else self.rng.choice(faults))
+                self.run_round(cluster, vizor, nemesis, gauges, load, fault)
             counts = dict(load.counts)
         return self.report(gauges, counts)
 
-    def one_round(self, cluster, vizor, nemesis, gauges, load, fault):
+    def run_round(self, cluster, vizor, nemesis, gauges, load, fault):
+        """Injects one fault, waits for the cluster to recover, and runs the checks."""
         begin = time.monotonic()
         longest = (0.0, "")
 
-        def step(what, action):
+        def step(description, action):
             nonlocal longest
-            at = time.monotonic()
-            slow = threading.Timer(SLOW_S, self.tell_state, (cluster, f"{what} after {fault}"))
+            step_begin = time.monotonic()
+            slow = threading.Timer(SLOW_STEP_S, self.print_state, (cluster, f"{description} after {fault}"))
             slow.start()
             try:
                 value = action()
             finally:
                 slow.cancel()
-            longest = max(longest, (time.monotonic() - at, what))
+            longest = max(longest, (time.monotonic() - step_begin, description))
             return value
 
-        def until(what, condition):
-            return step(what, lambda: wait_until(f"{what} after {fault}", condition, HEAL_S))
+        def until(description, condition):
+            return step(description, lambda: wait_until(f"{description} after {fault}", condition, RECOVERY_TIMEOUT_S))
 
         step("the fault", getattr(nemesis, fault))
         written = load.counts["writes"]
@@ -205,33 +210,34 @@ class Soak:
             member["role"] == "voter" for member in cluster.members()))
         for register in load.registers:
             for node in cluster.nodes:
-                until(f"{node} to answer",
-                      lambda r=register, n=node: load.read(self.chance, r, n.http_port))
-        assert not load.wrong, "\n".join(load.wrong[:5])
-        verdict = step("the verdict of vizor", lambda: vizor.get_json("/api/checks")["verdict"])
+                until(f"a read on {node}",
+                      lambda r=register, n=node: load.read(self.rng, r, n.http_port))
+        assert not load.violations, "\n".join(load.violations[:5])
+        verdict = step("vizor's invariant checks", lambda: vizor.get_json("/api/checks")["verdict"])
         assert verdict != "violated", vizor.get_json("/api/checks")
         gauges.sample()
         self.rounds += 1
-        print(f"soak: round {self.rounds}: {fault}, well again after "
+        print(f"soak: round {self.rounds}: {fault}, recovered after "
               f"{time.monotonic() - begin:.1f} s, {longest[0]:.1f} s of it for {longest[1]}",
               flush=True)
 
     @staticmethod
-    def tell_state(cluster, what):
-        print(f"soak: {SLOW_S} s have passed without {what}", flush=True)
+    def print_state(cluster, description):
+        print(f"soak: {SLOW_STEP_S} s have passed without {description}", flush=True)
         for node in cluster.nodes:
             print(f"soak: {node}: {json.dumps(node.status())}\n"
-                  f"soak: its last words: {node.stderr()[-600:]}", flush=True)
+                  f"soak: end of its stderr: {node.stderr()[-600:]}", flush=True)
 
     def report(self, gauges, counts):
+        """Prints the totals and returns the exit code."""
         print(f"soak: {self.rounds} rounds with seed {self.options.seed}: {counts}")
-        too_much = False
-        for name, level, growth, bad in gauges.growths():
-            print(f"soak: {name}: {level:,.0f} at most, {growth:+,.0f} over the second half")
-            too_much |= bad
-        if too_much:
-            print("soak: FAILED: something goes up")
-        return 1 if too_much else 0
+        leaking = False
+        for name, mean, growth, exceeded in gauges.growths():
+            print(f"soak: {name}: mean {mean:,.0f}, {growth:+,.0f} over the second half")
+            leaking |= exceeded
+        if leaking:
+            print("soak: FAILED: resource use keeps growing")
+        return 1 if leaking else 0
 
 
 def main():
