@@ -124,7 +124,7 @@ def docs_jobs(build):
 def timing_jobs(_build):
     measured = {"GRAFTD_GOALS": "1"}
     return [Job("timings_vizor", ["test/e2e/run.py", "vizor_load"], environment=measured),
-            Job("timings_ui", ["viz/ui/test/run.sh", "goals", "frames", "live"], environment=measured)]
+            Job("timings_ui", ["viz/ui/test/run.sh", "performance", "frames", "live"], environment=measured)]
 
 
 def compat_jobs(name, *arguments):

@@ -1,4 +1,4 @@
-// What axe finds wrong for people who do not see, hear or point as most do.
+// Accessibility checks with axe-core: WCAG 2.0 to 2.2, levels A and AA, and best practices.
 
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -7,16 +7,17 @@ const AXE = createRequire(new URL("../../../viz/ui/test/package.json", import.me
   .resolve("axe-core/axe.min.js");
 const TAGS = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
 
-export async function axeFindings(page) {
-  const known = await page.evaluate(() => "axe" in globalThis);
-  if (!known) {
-    // Through the protocol: the page's policy lets no script in.
+/** Runs axe on `page` and returns one description per element that violates a rule. */
+export async function axeViolations(page) {
+  const injected = await page.evaluate(() => "axe" in globalThis);
+  if (!injected) {
+    // Inject axe through the DevTools protocol, because the CSP blocks added script elements.
     const session = await page.context().newCDPSession(page);
     await session.send("Runtime.evaluate", { expression: await readFile(AXE, "utf8") });
   }
   return page.evaluate(async (tags) => {
     const result = await globalThis.axe.run(document, { runOnly: tags });
-    return result.violations.flatMap((one) => one.nodes.map((node) =>
-      `${one.id}: ${node.target.join(" ")} ${node.failureSummary}`.slice(0, 400)));
+    return result.violations.flatMap((violation) => violation.nodes.map((node) =>
+      `${violation.id}: ${node.target.join(" ")} ${node.failureSummary}`.slice(0, 400)));
   }, TAGS);
 }

@@ -1,4 +1,5 @@
-// Debian's Chromium, driven by playwright-core, with a profile of its own that is thrown away.
+// Launches Debian's Chromium with playwright-core and opens tabs that record errors and security
+// violations.
 
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -19,13 +20,13 @@ const FLAGS = [
 export const VIEWPORT = { width: 1600, height: 900 };
 const BROWSERS = [process.env.CHROMIUM ?? "", "/usr/bin/chromium", "/usr/bin/chromium-browser"];
 
-/** Where the expert's views begin, in the page's address. */
+/** The URL fragment that opens the first of the advanced views. */
 export const OVERVIEW = "#view=overview";
 
-/** Where pictures go: build/ui/ of the repository. */
-export const ARTEFACTS = join(HERE, "../../../build/ui");
+/** The directory for screenshots: build/ui in the repository. */
+export const ARTIFACTS = join(HERE, "../../../build/ui");
 
-/** How Chromium is started. */
+/** Returns Playwright's launch options. Throws if Chromium is not installed. */
 export function launchOptions() {
   const executablePath = BROWSERS.find((path) => path !== "" && existsSync(path));
   if (!executablePath) {
@@ -34,7 +35,10 @@ export function launchOptions() {
   return { executablePath, headless: true, args: FLAGS };
 }
 
-/** @param {object} [options] of the context, besides those that all tests have */
+/**
+ * Launches Chromium with a temporary profile, which close() deletes.
+ * @param {object} [options] Playwright context options that override the defaults
+ */
 export async function openBrowser(options = {}) {
   const profile = await mkdtemp(join(tmpdir(), "graftd-ui-"));
   const context = await chromium.launchPersistentContext(profile, {
@@ -50,40 +54,45 @@ export async function openBrowser(options = {}) {
   };
 }
 
-// Both run in the page.
-export function noteRefused() {
+/** Runs in the browser. Starts recording Content Security Policy (CSP) violations. */
+export function recordCspViolations() {
   addEventListener("securitypolicyviolation", (event) => {
-    (globalThis.__refused ??= []).push(`${event.violatedDirective} ${event.blockedURI}`);
+    (globalThis.__cspViolations ??= []).push(`${event.violatedDirective} ${event.blockedURI}`);
   });
 }
 
-export function refusedAndForeign() {
-  const foreign = performance.getEntriesByType("resource").map((one) => one.name)
+/** Runs in the browser. Returns the recorded CSP violations and all cross-origin requests. */
+export function securityViolations() {
+  const crossOrigin = performance.getEntriesByType("resource").map((entry) => entry.name)
     .filter((name) => !name.startsWith(location.origin));
-  return [...(globalThis.__refused ?? []), ...foreign];
+  return [...(globalThis.__cspViolations ?? []), ...crossOrigin];
 }
 
-// A tab that notes everything it must not do: dialogs, errors, refused content, foreign requests.
+/**
+ * Opens `url` in a new tab and returns {page, problems}. problems() resolves to a description of
+ * every dialog, uncaught error, CSP violation and cross-origin request so far; tests expect an
+ * empty list. `options` may contain `viewport` and `colorScheme`.
+ */
 export async function openTab(browser, url, options = {}) {
   const page = await browser.context.newPage();
-  const misdeeds = [];
+  const problems = [];
   page.on("dialog", (dialog) => {
-    misdeeds.push(`dialog: ${dialog.message()}`);
+    problems.push(`dialog: ${dialog.message()}`);
     void dialog.dismiss();
   });
-  page.on("pageerror", (error) => misdeeds.push(`error: ${error.message}`));
+  page.on("pageerror", (error) => problems.push(`error: ${error.message}`));
   page.on("console", (line) => {
     const text = line.text();
-    if (/content security policy|trusted/i.test(text)) misdeeds.push(`policy: ${text}`);
+    if (/content security policy|trusted/i.test(text)) problems.push(`policy: ${text}`);
   });
-  await page.addInitScript(noteRefused);
+  await page.addInitScript(recordCspViolations);
   if (options.viewport) await page.setViewportSize(options.viewport);
   if (options.colorScheme) await page.emulateMedia({ colorScheme: options.colorScheme });
   await page.goto(url);
   return {
     page,
-    async misdeeds() {
-      return [...misdeeds, ...(await page.evaluate(refusedAndForeign))];
+    async problems() {
+      return [...problems, ...(await page.evaluate(securityViolations))];
     },
   };
 }

@@ -1,82 +1,81 @@
-// A page that is live at 5,000 events a second, of all kinds that a cluster has, with a million
-// behind it: how often it is painted. Other work on the machine delays frames, but does not make
-// them dearer: processor time is judged, the rest is printed.
+// Measures the frame rate of the web UI while it receives 5,000 mixed events per second on top of a
+// million stored ones (U5 in docs/internals/web-ui.md). Other load on the machine delays frames but
+// does not increase their CPU time, so the test limits CPU time and prints the frame times.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { OVERVIEW } from "./browser.mjs";
-import { until } from "./look.mjs";
-import { feed, framesWhile, sendAll, slowDown } from "./measure.mjs";
-import { openUnwatched } from "./unwatched.mjs";
+import { openCdpBrowser } from "./cdp_browser.mjs";
+import { until } from "./helpers.mjs";
+import { measureFrames, sendAll, sendAtRate, throttleCpu } from "./measure.mjs";
 import {
-  APART_US, idleLines, inLaterLife, MILLION, UI_DIR, simulated, temporaryDirectory, UNMEASURED,
-  Vizor,
+  idleLines, INTERVAL_US, MILLION, nextIncarnation, runSimulator, SKIP_PERFORMANCE,
+  temporaryDirectory, UI_DIR, Vizor,
 } from "./vizor.mjs";
 
-const RATE = 1e6 / APART_US;
+const RATE = 1e6 / INTERVAL_US;
 const SECONDS = 10;
-/** So long the page settles at first: what came before is not what is measured. */
-const SETTLE_SECONDS = 1;
-/** More than 5,000 events in each second that is measured. */
+/** Warm-up time, which is excluded from the measurement. */
+const WARMUP_SECONDS = 1;
+/** Long enough for the simulator to produce 5,000 events for every second of the test. */
 const SIMULATED_SECONDS = 160;
 const CPU_US_MAX = 300;
 const SHOWN_WITHIN_MS = 60_000;
 
 async function simulatedLines() {
   const directory = await temporaryDirectory();
-  const told = await simulated(join(directory.path, "run.ndjson"), 7, SIMULATED_SECONDS);
+  const ndjson = await runSimulator(join(directory.path, "run.ndjson"), 7, SIMULATED_SECONDS);
   await directory.remove();
-  return inLaterLife(told.trimEnd()).split("\n");
+  return nextIncarnation(ndjson.trimEnd()).split("\n");
 }
 
-// As if it had happened at that time, in microseconds.
-function toldAt(line, us) {
+// Returns the event line with its timestamps set to `us`, in microseconds.
+function withTimestamp(line, us) {
   return line.replace(/"hlc":\[\d+,\d+\],"wall":\d+/, `"hlc":[${us},0],"wall":${us}`);
 }
 
-test("U5: frames of a page that is live at 5,000 events a second, after a million",
-  { skip: UNMEASURED }, async () => {
-    const live = RATE * (SETTLE_SECONDS + 2 * SECONDS);
-    const begin = Date.now() * 1000 - MILLION * APART_US;
+test("U5: frame times at 5,000 live events per second, after a million events",
+  { skip: SKIP_PERFORMANCE }, async () => {
+    const live = RATE * (WARMUP_SECONDS + 2 * SECONDS);
+    const begin = Date.now() * 1000 - MILLION * INTERVAL_US;
     const run = await simulatedLines();
     assert.ok(run.length > live);
     const idle = MILLION - (run.length - live);
-    const lines = run.map((line, at) => toldAt(line, begin + (idle + at) * APART_US));
+    const lines = run.map((line, at) => withTimestamp(line, begin + (idle + at) * INTERVAL_US));
     const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
-    const browser = await openUnwatched();
+    const browser = await openCdpBrowser();
     try {
       const page = await browser.open(vizor.url + OVERVIEW);
       await sendAll(0, idle, (from, count) => vizor.ingest(idleLines(from, count, begin)));
       const send = (from, count) => vizor.ingest(lines.slice(from, from + count).join("\n"));
       let sent = lines.length - live;
       await sendAll(0, sent, send);
-      const feedOn = async (count) => {
-        await feed(RATE, count, (from, some) => send(sent + from, some));
+      const sendLive = async (count) => {
+        await sendAtRate(RATE, count, (from, size) => send(sent + from, size));
         sent += count;
       };
-      await until("be live", async () => /LIVE/.test(await page.textContent("#connection")));
+      await until("go live", async () => /LIVE/.test(await page.textContent("#connection")));
       await page.bringToFront();
-      await feedOn(RATE * SETTLE_SECONDS);
-      for (const [slower, goal] of [[1, "p95 16.8, p99 33.4 ms"], [4, "30 a second"]]) {
-        await slowDown(page, slower);
-        const seen = await framesWhile(page, () => feedOn(RATE * SECONDS));
-        const us = (seen.busy * seen.count * 1000) / (RATE * SECONDS);
-        console.log(`# U5: live at ${RATE} events a second after a million, processor ${slower} ` +
-          `times slower: ${seen.text}; the goal is ${goal}; ` +
-          `${us.toFixed(1)} us of processor time an event`);
-        assert.ok(us < CPU_US_MAX, `an event takes the page ${us} us`);
-        assert.ok(seen.p50 < 250);
+      await sendLive(RATE * WARMUP_SECONDS);
+      for (const [slowdown, goal] of [[1, "p95 16.8, p99 33.4 ms"], [4, "30 fps"]]) {
+        await throttleCpu(page, slowdown);
+        const frames = await measureFrames(page, () => sendLive(RATE * SECONDS));
+        const us = (frames.cpuMs * frames.count * 1000) / (RATE * SECONDS);
+        console.log(`# U5: ${RATE} live events/s after a million, CPU throttled ${slowdown}x: ` +
+          `${frames.text}; the goal is ${goal}; ${us.toFixed(1)} us of CPU time per event`);
+        assert.ok(us < CPU_US_MAX, `${us} us of CPU time per event`);
+        assert.ok(frames.p50 < 250);
       }
-      await slowDown(page, 1);
-      const { journal } = await until("settle", async () => {
-        const status = await vizor.ask("/api/status");
+      await throttleCpu(page, 1);
+      const { journal } = await until("have all events available", async () => {
+        const status = await vizor.getJson("/api/status");
         return status.reorder_buffer === 0 && status.journal.next >= idle + lines.length && status;
       });
       const newest = `event ${journal.next.toLocaleString("en")} of `;
       await until(`show ${newest}`, async () =>
         (await page.textContent("#scrub-text")).startsWith(newest), SHOWN_WITHIN_MS);
-      assert.deepEqual(await page.misdeeds(), []);
+      assert.deepEqual(await page.problems(), []);
     } finally {
       await browser.close();
       await vizor.stop();

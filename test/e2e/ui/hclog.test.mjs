@@ -1,18 +1,19 @@
-// What the page makes of another program's cluster, of which it has only the log lines.
+// Tests the web UI with a hashicorp/raft cluster, for which vizor has only hclog lines.
 
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ARTEFACTS, OVERVIEW } from "./browser.mjs";
-import { rowsOf, until, verdictOf, waitForLeader } from "./look.mjs";
-import { tabOn } from "./scene.mjs";
-import { UI_DIR, temporaryDirectory, UNBUILT, Vizor } from "./vizor.mjs";
+import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
+import { newTab } from "./fixtures.mjs";
+import { healthOf, rowsOf, until, waitForLeader } from "./helpers.mjs";
+import { SKIP_IF_NOT_BUILT, temporaryDirectory, UI_DIR, Vizor } from "./vizor.mjs";
 
 const START_MS = Date.UTC(2026, 0, 1);
 
-// Two servers of hashicorp/raft elect the first; it is killed, and the second one is alone.
-const SAID = [
+// [server, message, fields]. Two servers elect server a. Then a is killed, and b starts an election
+// that it cannot win.
+const LOG_LINES = [
   ["a", "initial configuration", { index: 1 }],
   ["b", "initial configuration", { index: 1 }],
   ["a", "entering follower state", { leader: "" }],
@@ -29,43 +30,44 @@ const SAID = [
 ];
 
 function logOf(server) {
-  return SAID.flatMap(([name, message, fields], at) => name !== server ? [] : [JSON.stringify({
+  return LOG_LINES.flatMap(([name, message, fields], at) => name !== server ? [] : [JSON.stringify({
     "@level": "info", "@message": message, "@module": "raft",
     "@timestamp": new Date(START_MS + at * 100).toISOString(), ...fields }) + "\n"]).join("");
 }
 
-test("a cluster that only logs is shown at every moment", { skip: UNBUILT }, async () => {
+test("a cluster known only from its logs can be inspected at any event", { skip: SKIP_IF_NOT_BUILT }, async () => {
   const directory = await temporaryDirectory();
-  const words = [];
+  const args = [];
   for (const server of ["a", "b"]) {
     const path = join(directory.path, `server-${server}.log`);
     await writeFile(path, logOf(server));
-    words.push("-tail", path);
+    args.push("-tail", path);
   }
-  const vizor = await Vizor.start(["serve", "-assets", UI_DIR, ...words]);
-  const tab = await tabOn(vizor.url + OVERVIEW);
+  const vizor = await Vizor.start(["serve", "-assets", UI_DIR, ...args]);
+  const tab = await newTab(vizor.url + OVERVIEW);
   const { page } = tab;
   try {
-    await until("tell of the end", async () =>
-      (await verdictOf(page)).startsWith("Writes are unavailable. 1 of 2 nodes is down"));
-    // What was said of others is there as well, and names that differ at their ends do.
+    await until("show the final state", async () =>
+      (await healthOf(page)).startsWith("Writes are unavailable. 1 of 2 nodes is down"));
+    // The table includes rows inferred from one server's lines about the other, and it keeps names
+    // that differ only in their last character distinct.
     const rows = await rowsOf(page);
-    assert.equal(rows.length, SAID.length + 3);
+    assert.equal(rows.length, LOG_LINES.length + 3);
     assert.deepEqual([...new Set(rows.map((row) => row.node))].sort(), ["server-a", "server-b"]);
-    assert.equal(rows.filter((row) => row.flag === "inferred").length, SAID.length + 1);
+    assert.equal(rows.filter((row) => row.flag === "inferred").length, LOG_LINES.length + 1);
     const snapshot = rows.find((row) => row.text.startsWith("snapshot complete"));
     await page.click(`.row[data-n="${snapshot.n}"]`);
     assert.equal(await waitForLeader(page), "server-a");
-    assert.equal(await verdictOf(page), "server-a leads term 2 · 2 of 2 up · 62 committed");
-    // A link finds the line again, though it has no number of its own.
-    await until("keep the moment in its address", () => /at=server-a\/0\/\d+/.test(page.url()));
+    assert.equal(await healthOf(page), "server-a leads term 2 · 2 of 2 up · 62 committed");
+    // A link identifies the line even though log lines have no sequence number.
+    await until("put the cursor position in the URL", () => /at=server-a\/0\/\d+/.test(page.url()));
     await page.reload();
-    await until("be back at the moment", async () =>
-      (await verdictOf(page)) === "server-a leads term 2 · 2 of 2 up · 62 committed");
-    // Nothing was checked, so nothing holds.
+    await until("restore the cursor position", async () =>
+      (await healthOf(page)) === "server-a leads term 2 · 2 of 2 up · 62 committed");
+    // No invariant could be checked, so the UI must not claim that any holds.
     assert.ok(await page.isHidden("#checks-chip"));
-    await page.screenshot({ path: join(ARTEFACTS, "hclog.png") });
-    assert.deepEqual(await tab.misdeeds(), []);
+    await page.screenshot({ path: join(ARTIFACTS, "hclog.png") });
+    assert.deepEqual(await tab.problems(), []);
   } finally {
     await page.close();
     await vizor.stop();

@@ -1,7 +1,8 @@
-// Texts that want to be more than text. Each is used as key, value, node id and log line.
+// Malicious strings (XSS, prototype pollution, control characters) that tests use as keys, values,
+// node IDs and log lines. A payload that executes sets `globalThis.__harmed` or opens a dialog.
 
-// Written one by one: what no context makes more dangerous.
-const SINGLE = [
+// Strings that are used as they are, without a context.
+const STANDALONE = [
   "<script>globalThis.__harmed=1;alert(1)</script>",
   "<img src=x onerror=\"globalThis.__harmed=1;alert(2)\">",
   "<svg onload=alert(3)><animate onbegin=alert(3) attributeName=x dur=1s>",
@@ -34,7 +35,7 @@ const SINGLE = [
 
 const HARM = "globalThis.__harmed=1";
 
-// What would run, each by another door.
+// Payloads that each try a different way to execute a script.
 const PAYLOADS = [
   `<script>${HARM}</script>`,
   `<script type=module>${HARM}</script>`,
@@ -60,7 +61,8 @@ const PAYLOADS = [
   `{{constructor.constructor("${HARM}")()}}`,
 ];
 
-// Where a text may stand when somebody forgets to escape it: each closes what would be open.
+// Each function wraps a payload so that it breaks out of one unescaped context, such as an
+// attribute, a comment or a template literal.
 const CONTEXTS = [
   (text) => text,
   (text) => `">${text}`,
@@ -72,10 +74,11 @@ const CONTEXTS = [
   (text) => `]]>${text}<![CDATA[`,
 ];
 
-/** Each text once; where a real cluster has to write them, that is enough. */
-export const HOSTILE_ONCE = [...SINGLE, ...PAYLOADS];
+/** Each string once, without contexts. Used where the strings are written to a real cluster. */
+export const HOSTILE_ONCE = [...STANDALONE, ...PAYLOADS];
 
+/** All strings, with every payload in every context. */
 export const HOSTILE = [
-  ...SINGLE,
+  ...STANDALONE,
   ...PAYLOADS.flatMap((payload) => CONTEXTS.map((context) => context(payload))),
 ];

@@ -1,22 +1,23 @@
-// A link and an exported file show what was seen when they were made, to the pixel. Pictures of what
-// differs go to build/ui.
+// Checks that a copied link and an exported file reproduce the view pixel for pixel (U16 in
+// docs/internals/web-ui.md). Screenshots of both sides go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { ARTEFACTS } from "./browser.mjs";
-import { until } from "./look.mjs";
-import { recorded, tabOn } from "./scene.mjs";
+import { ARTIFACTS } from "./browser.mjs";
+import { newTab, withRecording } from "./fixtures.mjs";
+import { until } from "./helpers.mjs";
 
-/** Only the packed page is one file when it is exported. */
-const UNPACKED = !process.env.GRAFTD_UI && "the page is not packed: build it, and use run.sh";
+/** Skip reason, or false. Only the bundled UI can export itself as a single file. */
+const SKIP_IF_NOT_BUNDLED =
+  !process.env.GRAFTD_UI && "the web UI is not bundled: build it and use run.sh";
 
-/** Of all pixels, what may differ: the edges of a line that begins a part of a pixel elsewhere. */
+/** The fraction of pixels that may differ, to allow for lines shifted by part of a pixel. */
 const DIFFERENT_MAX = 0.001;
 
-// The share of pixels that differ in the least, found by the browser's own decoder.
-async function shareDifferent(page, one, other) {
+// Returns the fraction of pixels that differ between two PNG images, which `page` decodes.
+async function pixelDifference(page, one, other) {
   return page.evaluate(async (pictures) => {
     const [a, b] = await Promise.all(pictures.map(async (picture) => {
       const bitmap = await createImageBitmap(await (await fetch(picture)).blob());
@@ -30,15 +31,15 @@ async function shareDifferent(page, one, other) {
   }, [one, other].map((bytes) => `data:image/png;base64,${bytes.toString("base64")}`));
 }
 
-// A picture in which nothing moves any more: twice the same, and no rate of the events that came.
-// Covered is what tells a live vizor from a file: the chip of the connection, and the top line.
-async function stillPicture(page) {
+// Returns a screenshot once the event rate is zero and two consecutive screenshots are equal. The
+// connection status and the source label are masked, because they differ for an exported file.
+async function stableScreenshot(page) {
   await page.emulateMedia({ reducedMotion: "reduce" });
-  await until("come to rest", async () =>
+  await until("show an event rate of zero", async () =>
     !/[1-9]\d* ev\/s/.test(await page.textContent("#connection")));
   const mask = [page.locator("#connection"), page.locator("#source")];
   let before = await page.screenshot({ mask });
-  return until("stand still", async () => {
+  return until("stop changing", async () => {
     await page.waitForTimeout(200);
     const now = await page.screenshot({ mask });
     const same = now.equals(before);
@@ -47,48 +48,49 @@ async function stillPicture(page) {
   });
 }
 
-// Opens the address in a fresh page and tells how much of it looks other than the picture.
+// Opens `address` in a new tab and returns the fraction of pixels that differ from `before`.
 async function differenceOf(name, before, address) {
-  const tab = await tabOn(address);
-  const judge = await tabOn("about:blank");
+  const tab = await newTab(address);
+  const decoder = await newTab("about:blank");
   try {
-    await until("show the moment", async () =>
+    await until("restore the cursor position", async () =>
       /event [\d,]+ of/.test(await tab.page.textContent("#scrub-text")) &&
       (await tab.page.textContent("#follow")) !== "following");
-    const after = await stillPicture(tab.page);
-    const share = await shareDifferent(judge.page, before, after);
-    await tab.page.screenshot({ path: join(ARTEFACTS, `link-${name}-again.png`) });
-    return share;
+    const after = await stableScreenshot(tab.page);
+    const fraction = await pixelDifference(decoder.page, before, after);
+    await tab.page.screenshot({ path: join(ARTIFACTS, `link-${name}-again.png`) });
+    return fraction;
   } finally {
-    await judge.page.close();
+    await decoder.page.close();
     await tab.page.close();
   }
 }
 
-async function linkOf(page) {
+async function copyLink(page) {
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await page.keyboard.press("y");
   const link = await page.evaluate(() => navigator.clipboard.readText());
-  // The button's word goes by itself.
-  await until("end saying that it is copied", async () =>
+  // The button reads "Copied" for a moment, which must not appear in the screenshot.
+  await until("restore the button label", async () =>
     (await page.textContent("#link")) === "Copy link");
   return link;
 }
 
-// The exported file as the browser saves it.
-async function exportedPage(page) {
+// Exports the view as HTML and returns the path of the downloaded file.
+async function exportHtml(page) {
   await page.keyboard.press("x");
   const [download] = await Promise.all([
     page.waitForEvent("download"), page.click('dialog[open] button:text-is("HTML")'),
   ]);
-  const path = join(ARTEFACTS, "exported.html");
+  const path = join(ARTIFACTS, "exported.html");
   await download.saveAs(path);
   await page.click('dialog[open] button:text-is("Close")');
   await page.mouse.move(0, 0);
   return path;
 }
 
-const SCENES = [
+// [name, the keys to press to reach the view].
+const CASES = [
   ["overview", ["[", "ArrowLeft", "ArrowLeft"]],
   ["nodes", ["2", "[", "c", "k", "k", "k"]],
   ["flat", ["2", "v", "h", "[", "j", "Enter"]],
@@ -99,9 +101,9 @@ const SCENES = [
   ["compare", ["8", "["]],
 ];
 
-test("U16: a link shows the same pixels in a fresh page", async () => {
-  for (const [name, keys] of SCENES) {
-    await recorded(async ({ page }) => {
+test("U16: a link reproduces the view in a new tab", async () => {
+  for (const [name, keys] of CASES) {
+    await withRecording(async ({ page }) => {
       await page.fill("#filter", name === "nodes" ? "-hb term>=2" : "-hb");
       await page.keyboard.press("Escape");
       for (const key of keys) {
@@ -113,24 +115,24 @@ test("U16: a link shows the same pixels in a fresh page", async () => {
         await page.mouse.wheel(0, 77);
         await page.mouse.move(0, 0);
       }
-      const link = await linkOf(page);
-      const before = await stillPicture(page);
-      await page.screenshot({ path: join(ARTEFACTS, `link-${name}.png`) });
-      const share = await differenceOf(name, before, link);
-      console.log(`# U16: ${name}: ${(share * 100).toFixed(3)} % of the pixels differ; ` +
+      const link = await copyLink(page);
+      const before = await stableScreenshot(page);
+      await page.screenshot({ path: join(ARTIFACTS, `link-${name}.png`) });
+      const fraction = await differenceOf(name, before, link);
+      console.log(`# U16: ${name}: ${(fraction * 100).toFixed(3)} % of the pixels differ; ` +
         `the goal is 0.1 (${link.replace(/.*#/, "#")})`);
-      assert.ok(share < DIFFERENT_MAX, `${name}: ${share * 100} % differ`);
+      assert.ok(fraction < DIFFERENT_MAX, `${name}: ${fraction * 100} % differ`);
     });
   }
 });
 
-test("U16: an exported file shows the same pixels without a server", { skip: UNPACKED }, async () => {
-  const looks = [["file", ["[", "ArrowLeft"]], ["file-time", ["3", "[", "w", "d"]]];
-  for (const [name, keys] of looks) {
+test("U16: an exported file reproduces the view without a server", { skip: SKIP_IF_NOT_BUNDLED }, async () => {
+  const variants = [["file", ["[", "ArrowLeft"]], ["file-time", ["3", "[", "w", "d"]]];
+  for (const [name, keys] of variants) {
     let [path, before] = ["", null];
-    await recorded(async ({ page }) => {
-      // The file has what is loaded: all of the record.
-      await until("load all", async () => {
+    await withRecording(async ({ page }) => {
+      // An export contains only the loaded events, so load all of them.
+      await until("load all events", async () => {
         await page.keyboard.press("Home");
         return !/earlier/.test(await page.textContent("#events-summary"));
       });
@@ -141,14 +143,14 @@ test("U16: an exported file shows the same pixels without a server", { skip: UNP
         await page.keyboard.press(key);
         await page.waitForTimeout(100);
       }
-      path = await exportedPage(page);
-      before = await stillPicture(page);
-      await page.screenshot({ path: join(ARTEFACTS, `link-${name}.png`) });
+      path = await exportHtml(page);
+      before = await stableScreenshot(page);
+      await page.screenshot({ path: join(ARTIFACTS, `link-${name}.png`) });
     });
-    // Its vizor is gone.
-    const share = await differenceOf(name, before, String(pathToFileURL(path)));
-    console.log(`# U16: ${name}: ${(share * 100).toFixed(3)} % of the pixels differ; ` +
+    // The fake vizor has stopped at this point.
+    const fraction = await differenceOf(name, before, String(pathToFileURL(path)));
+    console.log(`# U16: ${name}: ${(fraction * 100).toFixed(3)} % of the pixels differ; ` +
       "the goal is 0.1");
-    assert.ok(share < DIFFERENT_MAX, `${name}: ${share * 100} % differ`);
+    assert.ok(fraction < DIFFERENT_MAX, `${name}: ${fraction * 100} % differ`);
   }
 });

@@ -1,17 +1,19 @@
-// Pages that show what comes to vizor at 5,000 events a second, and how late they are.
+// Helpers for live.test.mjs: send 5,000 events per second to vizor, and measure how many of them a
+// tab receives and how late it shows them.
 
 import { OVERVIEW } from "./browser.mjs";
-import { until } from "./look.mjs";
-import { feed } from "./measure.mjs";
+import { until } from "./helpers.mjs";
+import { sendAtRate } from "./measure.mjs";
 
+/** Events per second. */
 export const RATE = 5000;
-/** As many as vizor and a page keep. */
-export const KEPT_MAX = 1_000_000;
-/** A page that is full drops its oldest events, many at once. */
-const KEPT_MIN = 0.9 * KEPT_MAX;
+/** The number of events that vizor and the web UI retain. */
+export const RETAINED_MAX = 1_000_000;
+/** A full tab evicts its oldest events in large chunks, so it may have as few as this. */
+const RETAINED_MIN = 0.9 * RETAINED_MAX;
 
-const ASKED_MAX = 5000;
-/** A tab that comes to the front has a picture to draw. What counts is that none is missing. */
+const PAGE_MAX = 5000;
+/** Generous, because a tab that comes to the front must redraw and only completeness is checked. */
 const DRAWN_WITHIN_MS = 60_000;
 
 function batch(from, count) {
@@ -24,7 +26,7 @@ function batch(from, count) {
   }).join("\n");
 }
 
-/** What comes to a vizor: each call goes on where the last one ended. */
+/** Sends a numbered stream of events to a vizor. Each feed() continues where the last one ended. */
 export class LiveEvents {
   #vizor;
   sent = 0;
@@ -33,28 +35,29 @@ export class LiveEvents {
     this.#vizor = vizor;
   }
 
-  /** One of each node, so that a page has something to show. */
-  async begin() {
+  /** Sends one event per node, so that the web UI has something to show. */
+  async sendInitial() {
     await this.#vizor.ingest(batch(0, 3));
   }
 
   async feed(seconds) {
     const from = this.sent;
-    await feed(RATE, RATE * seconds, (at, count) => this.#vizor.ingest(batch(from + at, count)));
+    await sendAtRate(RATE, RATE * seconds, (at, count) =>
+      this.#vizor.ingest(batch(from + at, count)));
     this.sent += RATE * seconds;
   }
 
-  /** What vizor says of itself once all of them are in its record. */
-  settled() {
-    return until("settle", async () => {
-      const status = await this.#vizor.ask("/api/status");
+  /** Waits until all sent events have left the reorder buffer, and returns vizor's status. */
+  waitUntilFlushed() {
+    return until("have all events available", async () => {
+      const status = await this.#vizor.getJson("/api/status");
       return status.reorder_buffer === 0 && status.journal.next >= this.sent && status;
     });
   }
 }
 
-// Both run in the page.
-function isTogether() {
+// This function and the next two run in the browser.
+function isLoaded() {
   const connection = document.querySelector("#connection")?.textContent;
   return document.querySelector("#tabs button") !== null && /LIVE/.test(connection);
 }
@@ -65,8 +68,8 @@ function setFilter(text) {
   box.dispatchEvent(new Event("input"));
 }
 
-// The events that the page has, and those that it only tells of. A fold is one row.
-function accountOf() {
+// Counts the loaded events and the events that are collapsed into folds. A fold is one row.
+function countEvents() {
   const numberIn = (text, pattern) => Number((pattern.exec(text)?.[1] ?? "0").replaceAll(",", ""));
   const folds = [...document.querySelectorAll(".layer > .row:not([hidden])")]
     .map((row) => numberIn(row.textContent, /([\d,]+) events are folded here/))
@@ -75,16 +78,16 @@ function accountOf() {
   return { loaded: rows - folds.length, folded: folds.reduce((sum, count) => sum + count, 0) };
 }
 
-/** A page that follows and shows every event. */
+/** Opens a tab that follows the live events without a filter. */
 export async function openLive(browser, url) {
   const page = await browser.open(url + OVERVIEW);
-  await until("be put together", () => page.evaluate(isTogether));
+  await until("finish loading", () => page.evaluate(isLoaded));
   await page.evaluate(setFilter, "");
   return page;
 }
 
-/** Notes after each painted frame the newest event on the screen. */
-export async function watch(page) {
+/** Starts recording the newest visible event and the time after each painted frame. */
+export async function recordPaints(page) {
   await page.evaluate(() => {
     globalThis.__shown = [];
     let last = -1;
@@ -95,40 +98,43 @@ export async function watch(page) {
       if (newest > last) globalThis.__shown.push([newest, Date.now()]);
       last = Math.max(last, newest);
     };
-    // A message that is posted in a frame comes after the frame is painted. Frames are not asked
-    // for: a page that is made to paint without end has no time for its events.
+    // A message posted from a frame is delivered after that frame is painted. The test does not
+    // request frames, because a tab that paints continuously has no time to process events.
     new MutationObserver(() => port2.postMessage(0)).observe(document.querySelector(".layer"),
       { subtree: true, attributeFilter: ["data-n"] });
   });
 }
 
-/** When each event in the record happened, ms, by its number. */
-export async function timesOf(vizor, journal) {
+/** Returns a map from event ordinal to the event's wall-clock time in ms. */
+export async function eventTimes(vizor, journal) {
   const walls = new Map();
-  for (let from = journal.first; from < journal.next; from += ASKED_MAX) {
-    for (const event of await vizor.ask(`/api/events?from=${from}&n=${ASKED_MAX}`)) {
+  for (let from = journal.first; from < journal.next; from += PAGE_MAX) {
+    for (const event of await vizor.getJson(`/api/events?from=${from}&n=${PAGE_MAX}`)) {
       if (event.type === "quorum.check") walls.set(event.n, event.wall / 1000);
     }
   }
   return walls;
 }
 
-/** How late each picture of a watched page was, ms; `walls` from timesOf(). */
-export async function lateness(page, walls) {
+/**
+ * Returns the event-to-screen latency in ms of each frame since recordPaints(). `walls` is the
+ * result of eventTimes().
+ */
+export async function latenciesOf(page, walls) {
   const shown = await page.evaluate(() => globalThis.__shown);
   return shown.filter(([n]) => walls.has(n)).map(([n, at]) => at - walls.get(n));
 }
 
 /**
- * Brings the page to the front and waits until it accounts for each of so many events, or is full;
- * gives how many it has and how many are folded.
+ * Brings the tab to the front and waits until it accounts for `count` events, or is full. Returns
+ * {loaded, folded}, the numbers of loaded and collapsed events.
  */
-export async function account(page, count) {
+export async function waitForEventCount(page, count) {
   await page.bringToFront();
-  await page.evaluate(setFilter, "-hb");  // which all of them are: what stays are the folds
+  await page.evaluate(setFilter, "-hb");  // Hides all test events, so only folds remain.
   return until(`account for ${count} events`, async () => {
-    const { loaded, folded } = await page.evaluate(accountOf);
-    const whole = loaded + folded;
-    return (count > KEPT_MAX ? whole >= KEPT_MIN : whole === count) && { loaded, folded };
+    const { loaded, folded } = await page.evaluate(countEvents);
+    const total = loaded + folded;
+    return (count > RETAINED_MAX ? total >= RETAINED_MIN : total === count) && { loaded, folded };
   }, DRAWN_WITHIN_MS);
 }

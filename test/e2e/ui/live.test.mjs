@@ -1,40 +1,42 @@
-// Three pages on a vizor that gets 5,000 events a second: how long an event takes to the screen,
-// that none is lost, and what memory it takes. Then two pages, one of which the browser stops for a
-// while. GRAFTD_LIVE_SECONDS=600 is the long run.
+// Tests the web UI at 5,000 live events per second: latency, completeness and memory with three
+// tabs, and the effect of a tab that the browser suspends (U3, U7 and U8 in
+// docs/internals/web-ui.md). Set GRAFTD_LIVE_SECONDS=600 for a long run.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { account, KEPT_MAX, lateness, LiveEvents, openLive, RATE, timesOf, watch }
-  from "./live.mjs";
-import { figures, meterOf } from "./measure.mjs";
-import { openUnwatched } from "./unwatched.mjs";
-import { UNMEASURED, UI_DIR, Vizor } from "./vizor.mjs";
+import { openCdpBrowser } from "./cdp_browser.mjs";
+import {
+  eventTimes, latenciesOf, LiveEvents, openLive, RATE, recordPaints, RETAINED_MAX,
+  waitForEventCount,
+} from "./live.mjs";
+import { percentiles, startCpuMeter } from "./measure.mjs";
+import { SKIP_PERFORMANCE, UI_DIR, Vizor } from "./vizor.mjs";
 
 const SECONDS = Number(process.env.GRAFTD_LIVE_SECONDS ?? 8);
-/** A page that was just opened is still compiled: it settles before it is measured. */
-const SETTLE_SECONDS = 1;
-/** Of one page, with its arrays. */
-const HELD_MB_MAX = 200;
-/** Of the page that is drawn; other work on the machine hardly changes it. */
+/** Warm-up time before measuring, in which the browser compiles the scripts. */
+const WARMUP_SECONDS = 1;
+/** The memory limit of one tab, including typed arrays. */
+const MEMORY_MB_MAX = 200;
+/** The CPU time limit per event in the visible tab. Other load on the machine hardly affects it. */
 const CPU_US_MAX = 150;
-/** A tab is stopped for a minute at most: its events must fit into the record. */
-const STOPPED_SECONDS = Math.min(SECONDS, 60);
+/** A tab is suspended for at most a minute, so that vizor retains all events that it misses. */
+const SUSPENDED_SECONDS = Math.min(SECONDS, 60);
 const P50_MAX_MS = 250;
 
-// What a page holds: its objects, and the arrays that have its events.
-async function heldMb(page) {
+// Returns the size in MB of the tab's heap and typed arrays after garbage collection.
+async function memoryMb(page) {
   await page.send("HeapProfiler.collectGarbage");
   const { usedSize, backingStorageSize } = await page.send("Runtime.getHeapUsage");
   return (usedSize + backingStorageSize) / (1 << 20);
 }
 
-/** Runs `work` with a vizor and a browser of its own. */
+/** Calls `work` with a new vizor, a new browser and an event stream. */
 async function withLive(work) {
   const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
-  const browser = await openUnwatched();
+  const browser = await openCdpBrowser();
   try {
     const events = new LiveEvents(vizor);
-    await events.begin();
+    await events.sendInitial();
     await work({ vizor, browser, events });
   } finally {
     await browser.close();
@@ -42,81 +44,81 @@ async function withLive(work) {
   }
 }
 
-async function openSome(count, browser, vizor) {
+async function openTabs(count, browser, vizor) {
   const pages = [];
   for (let i = 0; i < count; i += 1) pages.push(await openLive(browser, vizor.url));
   return pages;
 }
 
-test("U3, U7: three pages at 5,000 events a second lose nothing", { skip: UNMEASURED }, () =>
+test("U3, U7: three tabs lose nothing at 5,000 events per second", { skip: SKIP_PERFORMANCE }, () =>
   withLive(async ({ vizor, browser, events }) => {
-    const pages = await openSome(3, browser, vizor);
+    const pages = await openTabs(3, browser, vizor);
     const [front] = pages;
-    // The browser draws the one in front; the others take the same stream, unseen.
+    // The browser draws only the front tab. The others receive the same stream in the background.
     await front.bringToFront();
-    await events.feed(SETTLE_SECONDS);
-    await watch(front);
-    const before = await heldMb(front);
-    const cpuMs = await meterOf(front);
-    const begun = await cpuMs();
+    await events.feed(WARMUP_SECONDS);
+    await recordPaints(front);
+    const before = await memoryMb(front);
+    const cpuMs = await startCpuMeter(front);
+    const start = await cpuMs();
     await events.feed(SECONDS);
-    const { journal, state } = await events.settled();
-    const busyUs = (((await cpuMs()) - begun) * 1000) / (RATE * SECONDS);
-    const walls = await timesOf(vizor, journal);
-    assert.equal(walls.size, Math.min(events.sent, KEPT_MAX));
+    const { journal, state } = await events.waitUntilFlushed();
+    const cpuUs = (((await cpuMs()) - start) * 1000) / (RATE * SECONDS);
+    const walls = await eventTimes(vizor, journal);
+    assert.equal(walls.size, Math.min(events.sent, RETAINED_MAX));
     assert.equal(state.counters.gaps, 0);
-    const late = await lateness(front, walls);
-    const held = await heldMb(front);  // while it still lists them all
+    const latency = await latenciesOf(front, walls);
+    const after = await memoryMb(front);  // Measure before a filter hides the rows.
     for (const page of pages) {
-      assert.equal((await account(page, journal.next)).folded, 0);
-      assert.deepEqual(await page.misdeeds(), []);
+      assert.equal((await waitForEventCount(page, journal.next)).folded, 0);
+      assert.deepEqual(await page.problems(), []);
     }
-    const { p50, p99 } = figures(late);
+    const { p50, p99 } = percentiles(latency);
     console.log(`# U3: event to screen p50 ${p50.toFixed(0)}, p99 ${p99.toFixed(0)} ms in ` +
-      `${late.length} frames; the goals are 50 and 100; ${busyUs.toFixed(1)} us of processor ` +
-      "time an event");
-    console.log(`# U7: ${walls.size} events in ${SETTLE_SECONDS + SECONDS} s, 0 lost by three ` +
-      `pages; a page holds ${before.toFixed(0)} to ${held.toFixed(0)} MB, ` +
+      `${latency.length} frames; the goals are 50 and 100; ${cpuUs.toFixed(1)} us of CPU ` +
+      "time per event");
+    console.log(`# U7: ${walls.size} events in ${WARMUP_SECONDS + SECONDS} s, 0 lost by three ` +
+      `tabs; a tab uses ${before.toFixed(0)} to ${after.toFixed(0)} MB, ` +
       `vizor ${(await vizor.residentMb()).toFixed(0)} MB`);
-    assert.ok(late.length > walls.size / RATE);
-    assert.ok(held < HELD_MB_MAX, `a page holds ${held} MB`);
-    assert.ok(busyUs < CPU_US_MAX, `an event takes the page ${busyUs} us`);
+    assert.ok(latency.length > walls.size / RATE);
+    assert.ok(after < MEMORY_MB_MAX, `a tab uses ${after} MB`);
+    assert.ok(cpuUs < CPU_US_MAX, `${cpuUs} us of CPU time per event`);
   }));
 
-// Notes the longest time in which the page did nothing.
-function beat() {
+// Runs in the browser. Records the longest time in ms for which the tab's timers did not run.
+function recordLongestPause() {
   let last = Date.now();
-  globalThis.__still = 0;
+  globalThis.__longestPause = 0;
   setInterval(() => {
     const now = Date.now();
-    globalThis.__still = Math.max(globalThis.__still, now - last);
+    globalThis.__longestPause = Math.max(globalThis.__longestPause, now - last);
     last = now;
   }, 100);
 }
 
-test("U8: a tab that the browser stops disturbs no other", { skip: UNMEASURED }, () =>
+test("U8: a suspended tab does not affect other tabs", { skip: SKIP_PERFORMANCE }, () =>
   withLive(async ({ vizor, browser, events }) => {
-    const [front, other] = await openSome(2, browser, vizor);
+    const [front, other] = await openTabs(2, browser, vizor);
     await front.bringToFront();
-    await events.feed(SETTLE_SECONDS);
-    await other.evaluate(beat);
+    await events.feed(WARMUP_SECONDS);
+    await other.evaluate(recordLongestPause);
     await other.send("Page.setWebLifecycleState", { state: "frozen" });
-    await watch(front);
-    await events.feed(STOPPED_SECONDS);
-    const { journal } = await events.settled();
-    const late = figures(await lateness(front, await timesOf(vizor, journal)));
+    await recordPaints(front);
+    await events.feed(SUSPENDED_SECONDS);
+    const { journal } = await events.waitUntilFlushed();
+    const latency = percentiles(await latenciesOf(front, await eventTimes(vizor, journal)));
     const residentMb = await vizor.residentMb();
     await other.send("Page.setWebLifecycleState", { state: "active" });
-    const begun = performance.now();
-    const { loaded, folded } = await account(other, journal.next);
-    const wholeMs = performance.now() - begun;
-    assert.equal((await account(front, journal.next)).folded, 0);
-    const still = await other.evaluate(() => globalThis.__still);
-    console.log(`# U8: a tab was stopped for ${(still / 1000).toFixed(1)} s at ${RATE} events/s: ` +
-      `the other had p50 ${late.p50.toFixed(0)}, p99 ${late.p99.toFixed(0)} ms, vizor ` +
-      `${residentMb.toFixed(0)} MB; ${(wholeMs / 1000).toFixed(1)} s after it went on it had ` +
+    const start = performance.now();
+    const { loaded, folded } = await waitForEventCount(other, journal.next);
+    const catchUpMs = performance.now() - start;
+    assert.equal((await waitForEventCount(front, journal.next)).folded, 0);
+    const pauseMs = await other.evaluate(() => globalThis.__longestPause);
+    console.log(`# U8: a tab was frozen for ${(pauseMs / 1000).toFixed(1)} s at ${RATE} events/s: ` +
+      `the other had p50 ${latency.p50.toFixed(0)}, p99 ${latency.p99.toFixed(0)} ms, vizor ` +
+      `${residentMb.toFixed(0)} MB; ${(catchUpMs / 1000).toFixed(1)} s after it resumed it had ` +
       `${loaded} events and a fold of ${folded}`);
-    assert.ok(still > STOPPED_SECONDS * 900, `it was stopped for ${still} ms only`);
-    assert.ok(late.p50 < P50_MAX_MS, `p50 ${late.p50} ms`);
-    for (const page of [other, front]) assert.deepEqual(await page.misdeeds(), []);
+    assert.ok(pauseMs > SUSPENDED_SECONDS * 900, `suspended for only ${pauseMs} ms`);
+    assert.ok(latency.p50 < P50_MAX_MS, `p50 ${latency.p50} ms`);
+    for (const page of [other, front]) assert.deepEqual(await page.problems(), []);
   }));

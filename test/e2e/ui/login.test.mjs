@@ -1,4 +1,4 @@
-// The login of the real `graftd vizor`, below the path of a proxy.
+// Tests token login against a real `graftd vizor` that a reverse proxy serves under a path prefix.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -6,11 +6,11 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
-import { axeFindings } from "./axe.mjs";
-import { ARTEFACTS, openBrowser } from "./browser.mjs";
-import { PROGRAM, temporaryDirectory, UNBUILT, Vizor } from "./vizor.mjs";
+import { axeViolations } from "./axe.mjs";
+import { ARTIFACTS, openBrowser } from "./browser.mjs";
+import { PROGRAM, SKIP_IF_NOT_BUILT, temporaryDirectory, Vizor } from "./vizor.mjs";
 
-/** Takes /graftd away, and passes on nothing that is not below it. */
+/** Starts a proxy to `port` that strips the prefix /graftd and rejects paths without it. */
 async function proxyTo(port) {
   const server = createServer((browser) => {
     const vizor = connect(port, "127.0.0.1");
@@ -26,10 +26,11 @@ async function proxyTo(port) {
   return server;
 }
 
-test("a token opens the page, until the logout or its own end", { skip: UNBUILT }, async () => {
-  const folder = await temporaryDirectory();
-  const file = join(folder.path, "tokens");
-  const token = (right) => String(execFileSync(PROGRAM, ["vizor", "token", file, "ada", right]));
+test("a token grants access until logout or revocation", { skip: SKIP_IF_NOT_BUILT }, async () => {
+  const directory = await temporaryDirectory();
+  const file = join(directory.path, "tokens");
+  const token = (permission) =>
+    String(execFileSync(PROGRAM, ["vizor", "token", file, "ada", permission]));
   const secret = token("view").trim();
   const vizor = await Vizor.start(["serve", "-tokens", file]);
   const proxy = await proxyTo(vizor.port);
@@ -43,14 +44,14 @@ test("a token opens the page, until the logout or its own end", { skip: UNBUILT 
     await page.goto(`http://127.0.0.1:${proxy.address().port}/graftd/`);
     await logIn("wrong");
     await page.getByText("This token is not valid for the web UI.").waitFor();
-    await page.screenshot({ path: join(ARTEFACTS, "login.png") });
-    assert.deepEqual(await axeFindings(page), []);
+    await page.screenshot({ path: join(ARTIFACTS, "login.png") });
+    assert.deepEqual(await axeViolations(page), []);
     await logIn(secret);
     await page.waitForSelector(".source.live");
     const [{ path, secure, httpOnly, sameSite }] = await browser.context.cookies();
     assert.deepEqual([path, secure, httpOnly, sameSite], ["/graftd", true, true, "Strict"]);
     await page.setViewportSize({ width: 390, height: 600 });
-    await page.screenshot({ path: join(ARTEFACTS, "logged-in.png") });
+    await page.screenshot({ path: join(ARTIFACTS, "logged-in.png") });
     await page.getByText("Log out").click();
     await page.waitForSelector(".login");
     assert.deepEqual(await browser.context.cookies(), []);
@@ -62,6 +63,6 @@ test("a token opens the page, until the logout or its own end", { skip: UNBUILT 
     await browser.close();
     proxy.close();
     await vizor.stop();
-    await folder.remove();
+    await directory.remove();
   }
 });

@@ -1,16 +1,16 @@
-// What the tests of the goals measure with: events at a steady rate, as a node sends them; times in
-// order, processor time, frames.
+// Helpers for the performance tests: sending events at a steady rate, percentiles, CPU time and
+// frame times.
 
 const BATCH_MS = 20;
-/** No request is larger. */
+/** The maximum number of events per request. */
 const BATCH_MAX = 5000;
 
 /**
- * Sends numbers 0 to `total` at `rate` a second. What could not be sent in time is sent with the
- * next batch, none is left out.
+ * Calls `send` for the numbers in [0, total) at `rate` per second. Numbers that are overdue go
+ * into the next batch, so none is skipped.
  * @param {(from: number, count: number) => Promise<unknown>} send
  */
-export async function feed(rate, total, send) {
+export async function sendAtRate(rate, total, send) {
   const begin = performance.now();
   for (let sent = 0; sent < total;) {
     const due = Math.min(Math.floor(((performance.now() - begin) * rate) / 1000), total);
@@ -20,63 +20,67 @@ export async function feed(rate, total, send) {
   }
 }
 
-/** Sends numbers `from` to `to` as fast as they are taken. */
+/** Calls send(first, count) for the numbers in [from, to), in batches and without pausing. */
 export async function sendAll(from, to, send) {
   for (let at = from; at < to; at += BATCH_MAX) await send(at, Math.min(BATCH_MAX, to - at));
 }
 
-/** Of a list of times in ms. */
-export function figures(times) {
+/** Returns the minimum and percentiles of `times` (in ms), and a printable summary as `text`. */
+export function percentiles(times) {
   const sorted = [...times].sort((a, b) => a - b);
-  const at = (share) => sorted[Math.min(Math.floor(sorted.length * share), sorted.length - 1)];
+  const at = (fraction) =>
+    sorted[Math.min(Math.floor(sorted.length * fraction), sorted.length - 1)];
   return { best: sorted[0], p50: at(0.5), p95: at(0.95), p99: at(0.99), count: sorted.length,
     text: `best ${sorted[0].toFixed(0)}, p50 ${at(0.5).toFixed(0)}, p99 ${at(0.99).toFixed(0)} ms` };
 }
 
-// An unwatched page is its own session.
+// Returns a DevTools session. A CdpPage is its own session.
 const sessionOf = (page) => page.send ? page : page.context().newCDPSession(page);
 
-/** Makes the page's processor so many times slower. */
-export async function slowDown(page, slower) {
+/** Throttles the tab's CPU by the factor `slowdown`; 1 turns throttling off. */
+export async function throttleCpu(page, slowdown) {
   const session = await sessionOf(page);
-  await session.send("Emulation.setCPUThrottlingRate", { rate: slower });
+  await session.send("Emulation.setCPUThrottlingRate", { rate: slowdown });
 }
 
-/** Tells how much processor time the page's thread has taken, ms. */
-export async function meterOf(page) {
+/** Returns an async function that reads the cumulative CPU time of the tab's main thread in ms. */
+export async function startCpuMeter(page) {
   const meter = await sessionOf(page);
   await meter.send("Performance.enable", { timeDomain: "threadTicks" });
   return async () => (await meter.send("Performance.getMetrics")).metrics
     .find((metric) => metric.name === "TaskDuration").value * 1000;
 }
 
-function framesOf(times, seconds) {
-  const seen = figures(times);
-  return { ...seen, text: `${(times.length / seconds).toFixed(1)} frames a second, ` +
-    `p50 ${seen.p50.toFixed(1)}, p95 ${seen.p95.toFixed(1)}, p99 ${seen.p99.toFixed(1)} ms` };
+function frameStats(times, seconds) {
+  const stats = percentiles(times);
+  return { ...stats, text: `${(times.length / seconds).toFixed(1)} fps, ` +
+    `p50 ${stats.p50.toFixed(1)}, p95 ${stats.p95.toFixed(1)}, p99 ${stats.p99.toFixed(1)} ms` };
 }
 
-/** The times from frame to frame while `work` is done, ms, and the processor time of one, ms. */
-export async function framesWhile(page, work) {
-  const cpuMs = await meterOf(page);
+/**
+ * Runs `work` and returns the percentiles() of the intervals between frames, plus `cpuMs`, the mean
+ * CPU time per frame.
+ */
+export async function measureFrames(page, work) {
+  const cpuMs = await startCpuMeter(page);
   await page.evaluate(() => {
     globalThis.__frames = [];
     let last = performance.now();
-    const note = (now) => {
+    const onFrame = (now) => {
       globalThis.__frames?.push(now - last);
       last = now;
-      if (globalThis.__frames) requestAnimationFrame(note);
+      if (globalThis.__frames) requestAnimationFrame(onFrame);
     };
-    requestAnimationFrame(note);
+    requestAnimationFrame(onFrame);
   });
   const before = await cpuMs();
   await work();
-  const busy = (await cpuMs()) - before;
+  const totalCpuMs = (await cpuMs()) - before;
   const times = await page.evaluate(() => {
-    const noted = globalThis.__frames;
+    const recordedTimes = globalThis.__frames;
     globalThis.__frames = null;
-    return noted;
+    return recordedTimes;
   });
   const seconds = times.reduce((sum, time) => sum + time, 0) / 1000;
-  return { ...framesOf(times, seconds), busy: busy / times.length };
+  return { ...frameStats(times, seconds), cpuMs: totalCpuMs / times.length };
 }

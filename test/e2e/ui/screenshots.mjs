@@ -1,41 +1,42 @@
-// Takes the pictures of the README from a real vizor: has the page open while the leader is killed,
-// and waits until it tells who took over.
+// Takes the README's screenshots from a real vizor; screenshots.py runs it. Opens the web UI, kills
+// the leader, and waits until the incident timeline shows which node took over.
 //
-//   node picture.mjs http://127.0.0.1:8090/ PID DIRECTORY
+//   node screenshots.mjs http://127.0.0.1:8090/ PID DIRECTORY
 //
-// PID is the leader's process. DIRECTORY gets page.png, and page-dark.png for readers in the dark.
+// PID is the leader's process ID. The script writes page.png and page-dark.png to DIRECTORY.
 
 import { join } from "node:path";
 import { openBrowser, openTab } from "./browser.mjs";
-import { headlineLeaderOf, until } from "./look.mjs";
-import { setFont } from "./texts.mjs";
+import { headlineLeaderOf, until } from "./helpers.mjs";
+import { setFont } from "./readability.mjs";
 
-// The narrowest page with the nodes beside the headline: GitHub shows 840 px of it, on many screens
-// with two dots a pixel.
-const LOOK = { viewport: { width: 1140, height: 900 }, deviceScaleFactor: 1.6 };
-const BELOW = 16;
-const TOLD = / took over after[^]*(Writes waited|Writes were unavailable)/;
-const TOLD_BY_CLIENTS = / took over after[^]*Writes waited/;
+// The narrowest window that still shows the nodes next to the headline. GitHub displays the image
+// 840 px wide, often on screens with two device pixels per CSS pixel.
+const WINDOW = { viewport: { width: 1140, height: 900 }, deviceScaleFactor: 1.6 };
+const MARGIN_PX = 16;
+const TAKEOVER = / took over after[^]*(Writes waited|Writes were unavailable)/;
+const TAKEOVER_WITH_CLIENT_IMPACT = / took over after[^]*Writes waited/;
 
 function incidentOf(page) {
   return page.evaluate(() => document.querySelector(".open-incident")?.innerText ?? "nothing");
 }
 
-async function untilTold(page) {
-  const tells = (told) => async () => told.test(await incidentOf(page));
+async function waitForIncident(page) {
+  const shows = (pattern) => async () => pattern.test(await incidentOf(page));
   try {
-    await until("tell who took over", tells(TOLD));
+    await until("show which node took over", shows(TAKEOVER));
   } catch (error) {
-    throw new Error(`${error.message}; it says: ${await incidentOf(page)}`);
+    throw new Error(`${error.message}; it shows: ${await incidentOf(page)}`);
   }
-  // An election can be so quick that no client waited.
-  await until("tell what clients saw", tells(TOLD_BY_CLIENTS), 3_000).catch(() => {});
+  // An election can be so fast that no client had to wait, so a timeout is not an error.
+  await until("show the impact on clients", shows(TAKEOVER_WITH_CLIENT_IMPACT), 3_000)
+    .catch(() => {});
 }
 
-async function take(page, directory) {
+async function takeScreenshots(page, directory) {
   const bottom = await page.evaluate(() =>
     document.querySelector(".open-incident").getBoundingClientRect().bottom);
-  const clip = { x: 0, y: 0, width: LOOK.viewport.width, height: bottom + BELOW };
+  const clip = { x: 0, y: 0, width: WINDOW.viewport.width, height: bottom + MARGIN_PX };
   for (const [colorScheme, name] of [["light", "page.png"], ["dark", "page-dark.png"]]) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     await page.screenshot({ path: join(directory, name), clip });
@@ -43,21 +44,21 @@ async function take(page, directory) {
 }
 
 async function main([url, pid, directory]) {
-  const browser = await openBrowser(LOOK);
+  const browser = await openBrowser(WINDOW);
   try {
     const { page } = await openTab(browser, url);
-    // Closer to what most readers have than the letters of a machine without a screen.
+    // Inter is closer to the fonts of most readers than the default font of a headless machine.
     await page.evaluate(setFont, "Inter");
     await until("name the leader", () => headlineLeaderOf(page));
     process.kill(Number(pid), "SIGKILL");
-    await untilTold(page);
-    await take(page, directory);
+    await waitForIncident(page);
+    await takeScreenshots(page, directory);
   } finally {
     await browser.close();
   }
 }
 
 main(process.argv.slice(2)).catch((error) => {
-  console.error(`picture: ${error.message}`);
+  console.error(`screenshots: ${error.message}`);
   process.exitCode = 1;
 });

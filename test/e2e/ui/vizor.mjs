@@ -1,4 +1,5 @@
-// The real `graftd vizor` on a free port, for what a stand-in cannot show; and runs for it to show.
+// Starts a real `graftd vizor` for tests that the fake cannot serve, and generates large
+// recordings.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -10,21 +11,21 @@ import { dirname, join } from "node:path";
 import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { until } from "./look.mjs";
+import { until } from "./helpers.mjs";
 
 const HERE = dirname(fileURLToPath(import.meta.url));
 export const PROGRAM = process.env.GRAFTD ?? join(HERE, "../../../build/release/graftd");
 
-/** The page as run.sh tests it: packed, else the sources. */
+/** The web UI under test: the bundle if run.sh found one, otherwise the sources. */
 export const UI_DIR = process.env.GRAFTD_UI ?? join(HERE, "../../../viz/ui");
 
-/** Why what needs the program is not tested; false when it is there. */
-export const UNBUILT = !existsSync(PROGRAM) &&
-  "there is no build/release/graftd: build it, or say where it is with GRAFTD";
+/** The skip reason for tests that need the graftd binary, or false if the binary exists. */
+export const SKIP_IF_NOT_BUILT = !existsSync(PROGRAM) &&
+  "build/release/graftd does not exist: build it, or set GRAFTD to its path";
 
-/** Why the goals are not measured; false when they are. It takes a minute that is kept for them. */
-export const UNMEASURED = process.env.GRAFTD_GOALS !== "1" ? "GRAFTD_GOALS=1 measures them"
-  : UNBUILT;
+/** The skip reason for the performance tests, which take a minute, or false if they are enabled. */
+export const SKIP_PERFORMANCE =
+  process.env.GRAFTD_GOALS !== "1" ? "set GRAFTD_GOALS=1 to run this test" : SKIP_IF_NOT_BUILT;
 
 export async function freePort() {
   const probe = createServer().listen(0, "127.0.0.1");
@@ -35,11 +36,13 @@ export async function freePort() {
   return port;
 }
 
+/** Creates a temporary directory and returns {path, remove}. */
 export async function temporaryDirectory() {
   const path = await mkdtemp(join(tmpdir(), "graftd-goals-"));
   return { path, remove: () => rm(path, { recursive: true, force: true, maxRetries: 3 }) };
 }
 
+/** A `graftd vizor` child process. */
 export class Vizor {
   constructor(port, process) {
     this.port = port;
@@ -47,28 +50,30 @@ export class Vizor {
     this.url = `http://127.0.0.1:${port}/`;
   }
 
-  static async start(words, { port = 0, timeoutMs = 60_000 } = {}) {
-    const own = port || (await freePort());
-    const process = spawn(PROGRAM, ["vizor", ...words, "-addr", `127.0.0.1:${own}`],
+  /** Runs `graftd vizor ...args` on `port` (by default a free one) and waits until it responds. */
+  static async start(args, { port = 0, timeoutMs = 60_000 } = {}) {
+    const actualPort = port || (await freePort());
+    const process = spawn(PROGRAM, ["vizor", ...args, "-addr", `127.0.0.1:${actualPort}`],
       { stdio: ["ignore", "ignore", "pipe"] });
-    let said = "";
-    process.stderr.on("data", (text) => (said = (said + text).slice(-4000)));
-    const vizor = new Vizor(own, process);
-    await until("answer", async () => {
-      if (process.exitCode !== null) throw new Error(`vizor ended: ${said}`);
-      return fetch(`${vizor.url}livez`).then((answer) => answer.ok, () => false);
+    let stderr = "";
+    process.stderr.on("data", (text) => (stderr = (stderr + text).slice(-4000)));
+    const vizor = new Vizor(actualPort, process);
+    await until("respond", async () => {
+      if (process.exitCode !== null) throw new Error(`vizor exited: ${stderr}`);
+      return fetch(`${vizor.url}livez`).then((response) => response.ok, () => false);
     }, timeoutMs);
     return vizor;
   }
 
-  async ask(path) {
+  async getJson(path) {
     return (await fetch(new URL(path, this.url))).json();
   }
 
+  /** Posts NDJSON event lines. Throws unless the status is 200. */
   async ingest(lines) {
-    const answer = await fetch(`${this.url}ingest`, { method: "POST", body: lines });
-    if (answer.status !== 200) throw new Error(`/ingest answered ${answer.status}`);
-    return answer.json();
+    const response = await fetch(`${this.url}ingest`, { method: "POST", body: lines });
+    if (response.status !== 200) throw new Error(`/ingest returned ${response.status}`);
+    return response.json();
   }
 
   async residentMb() {
@@ -84,51 +89,59 @@ export class Vizor {
   }
 }
 
-// ---- runs ----
+// ---- Generated recordings ----
 
 export const MILLION = 1_000_000;
-const AT_ONCE = 50_000;
-export const APART_US = 200;
+const WRITE_BATCH = 50_000;
+/** The time between generated events, which corresponds to 5,000 events per second. */
+export const INTERVAL_US = 200;
 const NODES = ["n0", "n1", "n2"];
 
 /**
- * Writes a run of a million events: long idle, then a run of the simulator with all that happens in
- * one. Written in a second, and read in a few, because the idle part's events are short.
+ * Writes a recording of a million events to `path`: a long idle period followed by a simulator run.
+ * The idle events are short, so the file takes a second to write and a few seconds to read.
  */
 export async function writeMillion(path) {
-  const told = (await simulated(path, 7, 20)).trimEnd();
-  // Its nodes are in a later life than the idle ones.
-  const last = inLaterLife(told);
-  const count = told.split("\n").length;
+  const ndjson = (await runSimulator(path, 7, 20)).trimEnd();
+  // The simulated nodes have the same names as the idle ones, so they need a later incarnation.
+  const last = nextIncarnation(ndjson);
+  const count = ndjson.split("\n").length;
   const idle = MILLION - count;
-  const begin = Number(/"hlc":\[(\d+)/.exec(told)[1]) - (idle + 1000) * APART_US;
+  const begin = Number(/"hlc":\[(\d+)/.exec(ndjson)[1]) - (idle + 1000) * INTERVAL_US;
   const out = createWriteStream(path);
-  for (let from = 0; from < idle; from += AT_ONCE) {
-    const some = Math.min(AT_ONCE, idle - from);
-    if (!out.write(idleLines(from, some, begin))) await once(out, "drain");
+  for (let from = 0; from < idle; from += WRITE_BATCH) {
+    const size = Math.min(WRITE_BATCH, idle - from);
+    if (!out.write(idleLines(from, size, begin))) await once(out, "drain");
   }
   out.end(`${last}\n`);
   await finished(out);
 }
 
-// A run of the deterministic simulator, as lines. Its nodes' clocks are up to an hour apart: without
-// the simulator's own numbers and times vizor has to put them in order, as it does with real ones.
-export async function simulated(path, seed, seconds) {
-  const words = ["chaos", "sim", "-seed", String(seed), "-seconds", String(seconds)];
-  await promisify(execFile)(PROGRAM, [...words, "-events", path]);
+/**
+ * Runs the deterministic simulator, which writes to `path`, and returns its events as NDJSON. The
+ * nodes' clocks are up to an hour apart. The simulator's ordinals and times are removed, so that
+ * vizor has to order the events as it does for real nodes.
+ */
+export async function runSimulator(path, seed, seconds) {
+  const args = ["chaos", "sim", "-seed", String(seed), "-seconds", String(seconds)];
+  await promisify(execFile)(PROGRAM, [...args, "-events", path]);
   return (await readFile(path, "utf8")).replace(/,"n":\d+,"at":\d+}$/gm, "}");
 }
 
-/** The events of a run as if each node had lived once before. */
-export function inLaterLife(lines) {
-  const later = (_, before, inc) => before + String(Number(inc) + 1);
-  return lines.replace(/("inc":)(\d+)/g, later).replace(/("cause":"[^"/]+\/)(\d+)/g, later)
-    .replace(/("id":"[^".]+\.)(\d+)/g, later);
+/** Returns the NDJSON `lines` with every incarnation number increased by one. */
+export function nextIncarnation(lines) {
+  const increment = (_, before, inc) => before + String(Number(inc) + 1);
+  return lines.replace(/("inc":)(\d+)/g, increment).replace(/("cause":"[^"/]+\/)(\d+)/g, increment)
+    .replace(/("id":"[^".]+\.)(\d+)/g, increment);
 }
 
-/** Lines of an idle cluster, from number `from` on; number 0 is at `begin`, in microseconds. */
+/**
+ * Returns `count` NDJSON events of an idle cluster, starting with number `from`. Event 0 occurs at
+ * `begin`, in microseconds.
+ */
 export function idleLines(from, count, begin) {
-  return Array.from({ length: count }, (_, i) => idleLine(from + i, begin + (from + i) * APART_US))
+  return Array.from({ length: count }, (_, i) =>
+    idleLine(from + i, begin + (from + i) * INTERVAL_US))
     .join("");
 }
 

@@ -1,14 +1,15 @@
-// A small stand-in for `graftd vizor`: the page's files, the WebSocket and the history, with every
-// event under the test's control. Only what the page needs; no framing beyond whole text messages.
+// A fake `graftd vizor` for the browser tests. It serves the web UI's files, the WebSocket and the
+// parts of the HTTP API that the UI uses, and the test controls every event. The WebSocket supports
+// only unfragmented text messages.
 
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { dirname, extname, join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
-import { NOTHING } from "./stories.mjs";
+import { EMPTY_TIMELINE } from "./timelines.mjs";
 
-// The sources, or the page as the executable has it: packed by the build.
+// The bundle if run.sh found one, otherwise the sources.
 const UI_DIR = process.env.GRAFTD_UI ?? join(dirname(fileURLToPath(import.meta.url)), "..");
 const WEBSOCKET_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const BATCH_MAX = 5000;
@@ -20,7 +21,7 @@ const CSP =
 
 const TYPES = { ".html": "text/html; charset=utf-8", ".js": "text/javascript", ".css": "text/css" };
 
-// The run beside another one, with something hostile in it.
+// The response to /api/compare. It contains markup, which the UI must show as text.
 const COMPARISON = {
   names: ["five.ndjson", "<b>other</b>.ndjson"],
   rows: [
@@ -33,6 +34,7 @@ const COMPARISON = {
   ],
 };
 
+/** Returns the cluster state that vizor reports before it has received any event. */
 export function emptyState() {
   return {
     verdict: { level: "warn", text: "" }, leader: null, term: 0, commit: 0, nodes: {}, faults: [],
@@ -41,23 +43,24 @@ export function emptyState() {
   };
 }
 
-function frame(text) {
+// Encodes `text` as one unmasked WebSocket text frame (RFC 6455 §5.2).
+function encodeFrame(text) {
   const body = Buffer.from(text);
   if (body.length < 126) return Buffer.concat([Buffer.from([0x81, body.length]), body]);
-  const head = Buffer.alloc(body.length < 65536 ? 4 : 10);
-  head[0] = 0x81;
+  const header = Buffer.alloc(body.length < 65536 ? 4 : 10);
+  header[0] = 0x81;
   if (body.length < 65536) {
-    head[1] = 126;
-    head.writeUInt16BE(body.length, 2);
+    header[1] = 126;
+    header.writeUInt16BE(body.length, 2);
   } else {
-    head[1] = 127;
-    head.writeBigUInt64BE(BigInt(body.length), 2);
+    header[1] = 127;
+    header.writeBigUInt64BE(BigInt(body.length), 2);
   }
-  return Buffer.concat([head, body]);
+  return Buffer.concat([header, body]);
 }
 
-// The masked text frames of a browser; short ones, as the page sends.
-function unframe(buffer) {
+// Decodes one masked text frame of less than 64 KiB. Returns null for other frame types.
+function decodeFrame(buffer) {
   if (buffer.length < 6 || (buffer[0] & 0x0f) !== 1) return null;
   const short = buffer[1] & 0x7f;
   const at = short === 126 ? 4 : 2;
@@ -68,26 +71,28 @@ function unframe(buffer) {
   return body.toString();
 }
 
+/** The fake server. Tests read and assign its fields directly. */
 export class FakeVizor {
   constructor() {
     this.events = [];
     this.state = emptyState();
-    this.story = NOTHING;
-    this.mute = false;  // it tells no story, and greets nobody
-    this.explained = null;  // the answer to files: its lines
-    this.clients = new Set();
-    this.sockets = new Set();  // also those that were not greeted
-    this.hellos = [];
-    this.requests = [];
-    this.fetched = [];  // where a piece of history begins, and how many were asked for
+    this.timeline = EMPTY_TIMELINE;
+    this.unresponsive = false;  // If true, /api/story and "hello" get no response.
+    this.explainResponse = null;  // The objects that /api/explain returns, one per line.
+    this.clients = new Set();  // The WebSockets that have been sent "welcome".
+    this.sockets = new Set();  // All WebSockets.
+    this.hellos = [];  // The `after` ordinal of each "hello".
+    this.requests = [];  // The path of each HTTP request.
+    this.fetched = [];  // [from, count] of each /api/events request.
     this.violations = 0;
     this.version = 1;
     this.run = "first";
     this.port = 0;
   }
 
+  /** Starts listening and returns the base URL. After stop(), it reuses the same port. */
   async start() {
-    this.server = createServer((request, response) => this.#answer(request, response));
+    this.server = createServer((request, response) => this.#handleRequest(request, response));
     this.server.on("upgrade", (request, socket) => this.#upgrade(request, socket));
     await new Promise((done) => this.server.listen(this.port, "127.0.0.1", done));
     this.port = this.server.address().port;
@@ -101,7 +106,7 @@ export class FakeVizor {
     await new Promise((done) => this.server.close(done));
   }
 
-  async #answer(request, response) {
+  async #handleRequest(request, response) {
     const url = new URL(request.url, "http://x");
     this.requests.push(url.pathname);
     const send = (status, type, body) => {
@@ -121,14 +126,15 @@ export class FakeVizor {
       return send(200, "application/json", JSON.stringify(this.state));
     }
     if (url.pathname === "/api/story") {
-      if (this.mute) return;
-      return send(200, "application/json", JSON.stringify(this.story));
+      if (this.unresponsive) return;
+      return send(200, "application/json", JSON.stringify(this.timeline));
     }
     if (url.pathname === "/api/explain") return this.#explain(request, send);
     if (url.pathname === "/api/search") {
-      return send(200, "application/json", JSON.stringify({ numbers: [], next: 0, first: 0, end: 0 }));
+      return send(200, "application/json",
+        JSON.stringify({ numbers: [], next: 0, first: 0, end: 0 }));
     }
-    // For the first screen; the time line takes what it has itself.
+    // Only the home view requests 12 bins. The advanced views fall back to their loaded events.
     if (url.pathname === "/api/histogram" && url.searchParams.get("bins") === "12") {
       const bins = [12, 11, 65, 11, 11, 11, 11, 34, 18, 11, 11, 11].map((commit) => ({ commit }));
       return send(200, "application/json", JSON.stringify({ begin_us: 0, width_us: 1, bins }));
@@ -140,18 +146,18 @@ export class FakeVizor {
     try {
       send(200, TYPES[extname(path)] ?? "text/plain", await readFile(join(UI_DIR, path)));
     } catch {
-      send(404, "text/plain", "there is no such file");
+      send(404, "text/plain", "no such file");
     }
   }
 
   async #explain(request, send) {
     let size = 0;
-    for await (const piece of request) size += piece.length;
-    const refusal = { error: { message: "none of these lines is of a program that vizor knows" } };
-    if (request.method !== "POST" || size === 0 || !this.explained) {
-      return send(400, "application/json", JSON.stringify(refusal));
+    for await (const chunk of request) size += chunk.length;
+    const rejection = { error: { message: "no line has a supported log format" } };
+    if (request.method !== "POST" || size === 0 || !this.explainResponse) {
+      return send(400, "application/json", JSON.stringify(rejection));
     }
-    const lines = this.explained.map((line) => JSON.stringify(line)).join("\n");
+    const lines = this.explainResponse.map((line) => JSON.stringify(line)).join("\n");
     return send(200, "application/x-ndjson", `${lines}\n`);
   }
 
@@ -164,23 +170,23 @@ export class FakeVizor {
     socket.on("error", () => {});
     socket.on("close", () => this.clients.delete(socket) && this.sockets.delete(socket));
     socket.on("data", (data) => {
-      const text = unframe(data);
+      const text = decodeFrame(data);
       const hello = text ? JSON.parse(text) : null;
-      if (hello?.type === "hello" && !this.mute) this.#welcome(socket, hello);
+      if (hello?.type === "hello" && !this.unresponsive) this.#welcome(socket, hello);
     });
   }
 
   #welcome(socket, hello) {
     this.hellos.push(hello.after);
     const next = this.events.length;
-    // As the server does: the ordinals of another record say nothing about this one.
-    const anew = hello.after < 0 || hello.run !== this.run || hello.after + 1 > next;
-    const from = anew ? next : hello.after + 1;
+    // Like the real server, ignore an ordinal that belongs to a different event log.
+    const isNewLog = hello.after < 0 || hello.run !== this.run || hello.after + 1 > next;
+    const from = isNewLog ? next : hello.after + 1;
     this.clients.add(socket);
     this.send({ type: "welcome", version: this.version, run: this.run, first: 0, next, from,
-      keyframe: anew ? this.state : null }, socket);
+      keyframe: isNewLog ? this.state : null }, socket);
     if (from < next) this.#sendEvents(from, socket);
-    this.send({ type: "story", gone: [], ...this.story }, socket);
+    this.send({ type: "story", gone: [], ...this.timeline }, socket);
   }
 
   #sendEvents(from, socket) {
@@ -190,12 +196,13 @@ export class FakeVizor {
     }
   }
 
+  /** Sends `message` to `socket`, or by default to all clients. */
   send(message, socket = null) {
-    const bytes = frame(JSON.stringify(message));
+    const bytes = encodeFrame(JSON.stringify(message));
     for (const client of socket ? [socket] : this.clients) client.write(bytes);
   }
 
-  // Records events (ordinals are given here) and a new state, and sends both.
+  /** Assigns ordinals to `events`, stores them and the new state, and sends both to all clients. */
   push(events, state = this.state) {
     if (events.length === 0) return this.setState(state);
     const from = this.events.length;
@@ -205,13 +212,13 @@ export class FakeVizor {
     for (const client of this.clients) this.#sendEvents(from, client);
   }
 
-  // Tells what has changed of the story.
-  tell(news) {
-    const ids = new Set((news.incidents ?? []).map(({ id }) => id));
-    const incidents = (news.incidents ?? [])
-      .concat(this.story.incidents.filter(({ id }) => !ids.has(id)));
-    this.story = { ...this.story, ...news, incidents };
-    this.send({ type: "story", ...news });
+  /** Merges `delta` into the incident timeline and sends it to all clients. */
+  updateTimeline(delta) {
+    const ids = new Set((delta.incidents ?? []).map(({ id }) => id));
+    const incidents = (delta.incidents ?? [])
+      .concat(this.timeline.incidents.filter(({ id }) => !ids.has(id)));
+    this.timeline = { ...this.timeline, ...delta, incidents };
+    this.send({ type: "story", ...delta });
   }
 
   setState(state) {
@@ -219,7 +226,7 @@ export class FakeVizor {
     this.send({ type: "state", state });
   }
 
-  // Records events that the clients do not get: they were too far behind.
+  /** Stores `events` but sends only a "skip" message, as vizor does for clients that lag behind. */
   skip(events, counts) {
     const from = this.events.length;
     for (const event of events) this.events.push({ ...event, n: this.events.length });

@@ -1,5 +1,6 @@
-// A recorded run of five real nodes: writes, the leader cut off while it is written to, an election,
-// its entries removed when it comes back, the next leader killed.
+// Loads a recording of five real nodes. The leader is partitioned while it receives writes, another
+// node is elected, the old leader's entries are truncated when it reconnects, and then the new
+// leader is killed.
 
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
@@ -13,7 +14,7 @@ export function recordedEvents() {
   return recordedText().trim().split("\n").map((line) => JSON.parse(line));
 }
 
-// The cluster after these events, as vizor would tell it.
+/** Returns the cluster state that vizor would report after `events`. */
 export function stateAfter(events) {
   const replay = new Replay();
   for (const event of events) replay.apply(event);

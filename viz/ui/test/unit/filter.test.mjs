@@ -1,3 +1,5 @@
+// Tests core/filter.js: parsing and evaluating the event filter.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compileFilter, parseFilter, toggleWord } from "../../core/filter.js";
@@ -23,12 +25,12 @@ test("an empty filter passes everything", () => {
   assert.deepEqual(matches("  "), [0, 1, 2, 3, 4]);
 });
 
-test("values of one term are joined by or, terms by and", () => {
+test("the values of one filter term are ORed, and filter terms are ANDed", () => {
   assert.deepEqual(matches("node:n1,n2"), [0, 1, 2]);
   assert.deepEqual(matches("node:n2 type:vote,role"), [1]);
 });
 
-test("a type names its whole family, but not names that only begin alike", () => {
+test("a type matches its subtypes, but not other types with the same prefix", () => {
   assert.deepEqual(matches("type:msg"), [2]);
   assert.deepEqual(matches("type:log"), [3, 4]);
   assert.deepEqual(matches("type:lo"), []);
@@ -45,18 +47,18 @@ test("numbers are compared as numbers", () => {
   assert.deepEqual(matches("n>=3 n<4"), [3]);
 });
 
-test("levels have an order", () => {
+test("log levels are ordered", () => {
   assert.deepEqual(matches("lvl>=warn"), [3]);
   assert.deepEqual(matches("lvl:info -mod:http"), [0, 1, 2, 4]);
 });
 
-test("a key is matched whole, among all of an event's keys", () => {
+test("a key must equal one of the event's keys exactly", () => {
   assert.deepEqual(matches("key:k1"), [4]);
   assert.deepEqual(matches('key:"a b"'), [4]);
   assert.deepEqual(matches("key:a"), []);
 });
 
-test("words are found in the sentence in either case, and nowhere else", () => {
+test("free text is matched case-insensitively, in the description only", () => {
   assert.deepEqual(matches("leads"), [1]);
   assert.deepEqual(matches('"its vote"'), [0]);
   assert.deepEqual(matches('"its  vote"'), []);
@@ -71,12 +73,12 @@ test("a name with spaces and commas can be quoted", () => {
   assert.deepEqual(matches("msg:AppendEntries"), [2]);
 });
 
-test("a minus turns a term round", () => {
+test("a minus sign negates a filter term", () => {
   assert.deepEqual(matches("-node:n2"), [0, 3, 4]);
   assert.deepEqual(matches("-leads -type:vote"), [2, 3, 4]);
 });
 
-test("heartbeats are a flag of the row", () => {
+test("hb matches the rows that are flagged as heartbeats", () => {
   const journal = journalOf(...EVENTS);
   journal.put(event(5), true);
   const passes = compileFilter(parseFilter("-hb"), journal);
@@ -85,13 +87,13 @@ test("heartbeats are a flag of the row", () => {
   assert.equal(compileFilter(parseFilter("hb"), journal)(5), true);
 });
 
-test("a fold passes every filter: what is missing is never hidden", () => {
+test("a fold passes every filter, so missing events are never hidden", () => {
   const journal = journalOf(...EVENTS);
   journal.putFold({ from: 5, to: 50, counts: {} });
   assert.equal(compileFilter(parseFilter("node:nobody"), journal)(5), true);
 });
 
-test("a new name that comes after the filter was made is decided too", () => {
+test("a filter matches a name that first appears after it was compiled", () => {
   const journal = journalOf(event(0, { node: "n1" }));
   const passes = compileFilter(parseFilter("node:n9"), journal);
   assert.equal(passes(0), false);
@@ -99,7 +101,7 @@ test("a new name that comes after the filter was made is decided too", () => {
   assert.equal(passes(1), true);
 });
 
-test("a mistake gets a sentence that says what to do", () => {
+test("an invalid filter gets an error message that explains the fix", () => {
   assert.match(parseFilter("nodes:n1").error, /“nodes” is not a field: use node/);
   assert.match(parseFilter("term>=x").error, /needs a number/);
   assert.match(parseFilter("node>n1").error, /supports only “:”/);
@@ -108,7 +110,7 @@ test("a mistake gets a sentence that says what to do", () => {
   assert.match(parseFilter("node:").error, /needs a value/);
 });
 
-test("no text makes the parser fail", () => {
+test("malformed input never makes the parser throw", () => {
   const texts = ['"', "-", "--", ":", "a:", '""', 'key:"', "-hb -hb", "🙂:1", "x".repeat(9999)];
   for (const text of texts) {
     const parsed = parseFilter(text);
@@ -116,7 +118,7 @@ test("no text makes the parser fail", () => {
   }
 });
 
-test("toggling a word adds it once and takes it away", () => {
+test("toggling a word adds it if absent and removes it if present", () => {
   assert.equal(toggleWord("node:n1 -hb", "-hb"), "node:n1");
   assert.equal(toggleWord("node:n1", "-hb"), "node:n1 -hb");
   assert.equal(toggleWord("", "-hb"), "-hb");

@@ -1,82 +1,86 @@
+// Tests core/frame_scheduler.js: when frames are drawn, and how panels are spread over frames.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FrameScheduler, createRoundRobin } from "../../core/frame_scheduler.js";
+import { createRoundRobin, FrameScheduler } from "../../core/frame_scheduler.js";
 
-// A browser of which the test turns the clock: frames, paints and timers wait until they are let go.
-function paced() {
-  const it = { time: 1000, drawn: 0, cost: 0, isUrgent: false, frames: [], paints: [], timers: [] };
-  it.pace = new FrameScheduler({
+// Returns a FrameScheduler in a fake browser. The test advances the clock and runs the queued
+// frame, paint and timer callbacks.
+function fakeBrowser() {
+  const env = { time: 1000, drawn: 0, cost: 0, isUrgent: false, frames: [], paints: [],
+    timers: [] };
+  env.scheduler = new FrameScheduler({
     draw: () => {
-      it.drawn += 1;
-      it.time += it.cost;
+      env.drawn += 1;
+      env.time += env.cost;
     },
-    isUrgent: () => it.isUrgent,
-    requestFrame: (code) => it.frames.push(code),
-    afterPaint: (code) => it.paints.push(code),
-    setTimer: (code, ms) => it.timers.push({ code, ms }),
-    now: () => it.time,
+    isUrgent: () => env.isUrgent,
+    requestFrame: (callback) => env.frames.push(callback),
+    afterPaint: (callback) => env.paints.push(callback),
+    setTimer: (callback, ms) => env.timers.push({ callback, ms }),
+    now: () => env.time,
   });
-  // One frame, which takes as long as drawing it and painting it.
-  it.frame = (paint) => {
-    it.frames.shift()();
-    it.time += paint;
-    it.paints.shift()();
+  // Runs one frame. The clock advances by `cost` for drawing and by `paint` ms for painting.
+  env.frame = (paint) => {
+    env.frames.shift()();
+    env.time += paint;
+    env.paints.shift()();
   };
-  return it;
+  return env;
 }
 
-test("all that changes before a frame is drawn once", () => {
-  const it = paced();
-  for (let i = 0; i < 5; i += 1) it.pace.request();
-  assert.equal(it.frames.length, 1);
-  it.frame(0);
-  assert.equal(it.drawn, 1);
-  it.pace.request();
-  assert.equal(it.frames.length, 1);
+test("several requests before a frame cause one draw", () => {
+  const env = fakeBrowser();
+  for (let i = 0; i < 5; i += 1) env.scheduler.request();
+  assert.equal(env.frames.length, 1);
+  env.frame(0);
+  assert.equal(env.drawn, 1);
+  env.scheduler.request();
+  assert.equal(env.frames.length, 1);
 });
 
-test("after a picture there is a rest, the longer the dearer it was, painting included", () => {
-  const it = paced();
-  it.cost = 3;
-  const rests = [5, 13, 17].map((paint) => {
-    it.pace.request();
-    it.frame(paint);
-    it.pace.request();
-    assert.equal(it.frames.length, 0);
-    const { code, ms } = it.timers.shift();
-    it.time += ms;
-    code();
-    it.frame(0);
-    it.time += 1000;
+test("the delay after a frame grows with the time spent drawing and painting", () => {
+  const env = fakeBrowser();
+  env.cost = 3;
+  const delays = [5, 13, 17].map((paint) => {
+    env.scheduler.request();
+    env.frame(paint);
+    env.scheduler.request();
+    assert.equal(env.frames.length, 0);
+    const { callback, ms } = env.timers.shift();
+    env.time += ms;
+    callback();
+    env.frame(0);
+    env.time += 1000;
     return ms;
   });
-  assert.deepEqual(rests, [8, 32, 50]);
-  assert.equal(it.drawn, 6);
+  assert.deepEqual(delays, [8, 32, 50]);
+  assert.equal(env.drawn, 6);
 });
 
-test("who comes after the rest does not wait, and nobody rests for long", () => {
-  const it = paced();
-  it.pace.request();
-  it.frame(16);
-  it.time += 32;
-  it.pace.request();
-  assert.equal(it.frames.length, 1);
-  it.frame(5000);
-  it.pace.request();
-  assert.deepEqual(it.timers.map(({ ms }) => ms), [200]);
+test("a request after the delay is not postponed, and the delay is capped", () => {
+  const env = fakeBrowser();
+  env.scheduler.request();
+  env.frame(16);
+  env.time += 32;
+  env.scheduler.request();
+  assert.equal(env.frames.length, 1);
+  env.frame(5000);
+  env.scheduler.request();
+  assert.deepEqual(env.timers.map(({ ms }) => ms), [200]);
 });
 
-test("a user who waits for the picture gets it at once", () => {
-  const it = paced();
-  it.pace.request();
-  it.frame(80);
-  it.isUrgent = true;
-  it.pace.request();
-  assert.equal(it.frames.length, 1);
-  assert.equal(it.timers.length, 0);
+test("an urgent request skips the delay", () => {
+  const env = fakeBrowser();
+  env.scheduler.request();
+  env.frame(80);
+  env.isUrgent = true;
+  env.scheduler.request();
+  assert.equal(env.frames.length, 1);
+  assert.equal(env.timers.length, 0);
 });
 
-test("a round is drawn part by part; until the next one only the first part is drawn", () => {
+test("a round draws one part per frame, and only the first part is drawn between rounds", () => {
   const drawn = [];
   const next = createRoundRobin(["a", "b", "c"], (part) => drawn.push(part));
   assert.deepEqual([next(1000, 1), next(1016, 1), next(1033, 1)], [0, 0, -1]);
@@ -86,7 +90,7 @@ test("a round is drawn part by part; until the next one only the first part is d
   assert.deepEqual(drawn.slice(3), ["a", "a", "a"]);
 });
 
-test("what changes while a round is drawn is drawn in the next one, however long nobody asks", () => {
+test("a change during a round is drawn in the next round, even after a long gap", () => {
   const drawn = [];
   const next = createRoundRobin(["a", "b"], (part) => drawn.push(part));
   assert.equal(next(1000, 1), 0);

@@ -1,4 +1,5 @@
-// Rules for the page's files that no type checker knows.
+// Static checks on the web UI's source files that the type checker cannot make: injection safety,
+// module loading, formatting and color contrast.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -8,9 +9,9 @@ import { fileURLToPath } from "node:url";
 
 const UI_DIR = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
-function filesOf(folder) {
-  return readdirSync(folder).flatMap((name) => {
-    const path = join(folder, name);
+function filesOf(directory) {
+  return readdirSync(directory).flatMap((name) => {
+    const path = join(directory, name);
     if (statSync(path).isDirectory()) return path === join(UI_DIR, "test") ? [] : filesOf(path);
     return [path];
   });
@@ -24,8 +25,8 @@ const SCRIPTS = FILES.filter((file) => file.name.endsWith(".js"));
 const INDEX = FILES.find((file) => file.name === "index.html").text;
 const STYLE = FILES.filter((file) => file.name.endsWith(".css")).map((file) => file.text).join("");
 const APP = SCRIPTS.find((file) => file.name === "app.js").text;
-/** The scripts that are loaded later. */
-const LATER = ["./advanced.js", "./views/lessons.js"];
+/** The modules that app.js loads on demand. */
+const ON_DEMAND = ["./advanced.js", "./views/lessons.js"];
 const isLoaded = (/** @type {string} */ path) => APP.includes(`import("${path}")`);
 
 const BANNED = [
@@ -36,8 +37,8 @@ const BANNED = [
 
 test("no script turns text into markup or code", () => {
   for (const { name, text } of SCRIPTS) {
-    const later = name === "app.js" ? LATER : [];
-    const code = later.reduce((rest, path) => rest.replace(`import("${path}")`, ""),
+    const onDemand = name === "app.js" ? ON_DEMAND : [];
+    const code = onDemand.reduce((rest, path) => rest.replace(`import("${path}")`, ""),
       text.replace(/\/\*\*[^]*?\*\//g, ""));
     for (const pattern of BANNED) assert.equal(code.match(pattern)?.[0], undefined, name);
   }
@@ -57,15 +58,15 @@ test("the document has no inline script, style or handler", () => {
   assert.doesNotMatch(INDEX, /<style|\sstyle=|\son\w+=/);
 });
 
-test("nothing is loaded from elsewhere", () => {
+test("nothing is loaded from another origin", () => {
   for (const { name, text } of FILES) {
-    const addresses = text.match(/https?:\/\/[^\s"'`)]+/g) ?? [];
-    assert.deepEqual(addresses.filter((one) => !one.startsWith("http://www.w3.org/")), [], name);
+    const urls = text.match(/https?:\/\/[^\s"'`)]+/g) ?? [];
+    assert.deepEqual(urls.filter((one) => !one.startsWith("http://www.w3.org/")), [], name);
     assert.doesNotMatch(text, /@import|url\((?!#)/, name);
   }
 });
 
-test("every address is relative, for the page may be below a path of a proxy", () => {
+test("every URL is relative, so that a proxy can serve the UI under a path prefix", () => {
   for (const { name, text } of SCRIPTS) {
     const code = text.replace(/\/\*\*[^]*?\*\//g, "");
     assert.doesNotMatch(code, /["'`}]\/(api|ws|log|ingest|core|views)\b/, name);
@@ -73,7 +74,7 @@ test("every address is relative, for the page may be below a path of a proxy", (
   assert.doesNotMatch(INDEX, /(href|src)="\//);
 });
 
-// What a script imports, and what that imports.
+// Returns the modules that the script `name` imports statically, directly or indirectly.
 function importedBy(name, found = new Set()) {
   const { text } = SCRIPTS.find((file) => file.name === name);
   for (const [, path] of text.matchAll(/^(?:import|\} from)\b[^;]*?"(\.[^"]+)";$/gm)) {
@@ -83,19 +84,19 @@ function importedBy(name, found = new Set()) {
   return found;
 }
 
-test("the document preloads every module of the first screen, and no other", () => {
+test("the document preloads exactly the modules of the home view", () => {
   const loaded = [...INDEX.matchAll(/modulepreload" href="([^"]+)"/g)].map((match) => match[1]);
   assert.deepEqual(loaded.sort(), [...importedBy("app.js")].sort());
 });
 
-test("every module is used, and what is loaded later is not part of the first screen", () => {
+test("every module is used, and the home view does not import the on-demand modules", () => {
   const first = importedBy("app.js");
-  const later = LATER.map((path) => join(path));
-  const used = new Set([...first, ...later, "app.js", "core/types.js",
-    ...later.flatMap((name) => [...importedBy(name)])]);
+  const onDemand = ON_DEMAND.map((path) => join(path));
+  const used = new Set([...first, ...onDemand, "app.js", "core/types.js",
+    ...onDemand.flatMap((name) => [...importedBy(name)])]);
   assert.deepEqual(SCRIPTS.map((file) => file.name).filter((name) => !used.has(name)), []);
-  assert.ok(LATER.every(isLoaded) && !first.has("core/store.js"));
-  assert.deepEqual(later.filter((name) => first.has(name)), []);
+  assert.ok(ON_DEMAND.every(isLoaded) && !first.has("core/store.js"));
+  assert.deepEqual(onDemand.filter((name) => first.has(name)), []);
 });
 
 test("lines have at most 100 columns, and no file marks unfinished work", () => {
@@ -108,12 +109,13 @@ test("lines have at most 100 columns, and no file marks unfinished work", () => 
   }
 });
 
-test("no emoji: a machine without such a font draws boxes", () => {
+test("no file contains emoji, which need a font that may be missing", () => {
   for (const { name, text } of FILES) assert.doesNotMatch(text, /\p{Extended_Pictographic}/u, name);
 });
 
-// ---- colours ----
+// ---- Colors ----
 
+// Returns the relative luminance of "#rrggbb" as defined by WCAG 2.
 function luminance(hex) {
   const parts = [1, 3, 5].map((at) => parseInt(hex.slice(at, at + 2), 16) / 255);
   const [r, g, b] = parts.map((c) => (c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
@@ -125,6 +127,7 @@ function contrast(a, b) {
   return (high + 0.05) / (low + 0.05);
 }
 
+// Returns the [light, dark] values of the CSS custom property `--name`.
 function token(name) {
   const pair = STYLE.match(new RegExp(`--${name}: light-dark\\((#\\w{6}), (#\\w{6})\\)`));
   if (pair) return [pair[1], pair[2]];
@@ -132,12 +135,13 @@ function token(name) {
   return [one[1], one[1]];
 }
 
-test("text has a contrast of at least 4.5 on every ground, in light and dark", () => {
-  for (const ink of ["text", "muted", "ok", "warn", "bad", "info", "store"]) {
-    for (const ground of ["page", "card", "panel", "chosen"]) {
+test("text has a contrast of at least 4.5 on every background, in both themes", () => {
+  for (const foreground of ["text", "muted", "ok", "warn", "bad", "info", "store"]) {
+    for (const background of ["page", "card", "panel", "chosen"]) {
       [0, 1].forEach((theme) => {
-        const ratio = contrast(token(ink)[theme], token(ground)[theme]);
-        assert.ok(ratio >= 4.5, `${ink} on ${ground}, theme ${theme}: ${ratio.toFixed(2)}`);
+        const ratio = contrast(token(foreground)[theme], token(background)[theme]);
+        assert.ok(ratio >= 4.5,
+          `${foreground} on ${background}, theme ${theme}: ${ratio.toFixed(2)}`);
       });
     }
   }
@@ -145,18 +149,19 @@ test("text has a contrast of at least 4.5 on every ground, in light and dark", (
   assert.ok(contrast(token("warn")[0], token("warn-ground")[0]) >= 4.5);
 });
 
-test("edges of controls have a contrast of at least 3", () => {
+test("borders of controls have a contrast of at least 3", () => {
   [0, 1].forEach((theme) => assert.ok(contrast(token("edge")[theme], token("page")[theme]) >= 3));
 });
 
-test("the number on a term's colour can be read: black on six, white on the seventh", () => {
+test("term numbers have a contrast of at least 5: black on six colors, white on the seventh", () => {
   for (let term = 0; term < 7; term += 1) {
-    const ink = term === 6 ? "#ffffff" : "#000000";
-    assert.ok(contrast(token(`t${term}`)[0], ink) >= 5, `term colour ${term}`);
+    const foreground = term === 6 ? "#ffffff" : "#000000";
+    assert.ok(contrast(token(`t${term}`)[0], foreground) >= 5, `term color ${term}`);
   }
 });
 
-// Machado, Oliveira and Fernandes 2009, without a kind of cone altogether; for linear light.
+// Linear RGB matrices that simulate the absence of one cone type (Machado, Oliveira and Fernandes
+// 2009).
 const VISIONS = {
   normal: [[1, 0, 0], [0, 1, 0], [0, 0, 1]],
   protan: [[0.152286, 1.052583, -0.204868], [0.114503, 0.786281, 0.099216],
@@ -166,36 +171,36 @@ const VISIONS = {
   tritan: [[1.255528, -0.076749, -0.178779], [-0.078411, 0.930809, 0.147602],
     [0.004733, 0.691367, 0.3039]],
 };
-// Ottosson 2020: linear light to cones, their cube roots to lightness and two hues.
+// OKLab (Ottosson 2020): linear RGB to cone responses, and their cube roots to L, a and b.
 const CONES = [[0.4122214708, 0.5363325363, 0.0514459929],
   [0.2119034982, 0.6806995451, 0.1073969566], [0.0883024619, 0.2817188376, 0.6299787005]];
 const OKLAB = [[0.2104542553, 0.793617785, -0.0040720468],
   [1.9779984951, -2.428592205, 0.4505937099], [0.0259040371, 0.7827717662, -0.808675766]];
 
-function times(matrix, vector) {
+function multiply(matrix, vector) {
   return matrix.map((row) => row.reduce((sum, part, at) => sum + part * vector[at], 0));
 }
 
 function oklab(hex, vision) {
   const light = [1, 3, 5].map((at) => parseInt(hex.slice(at, at + 2), 16) / 255)
     .map((c) => (c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
-  const seen = times(VISIONS[vision], light).map((c) => Math.min(Math.max(c, 0), 1));
-  return times(OKLAB, times(CONES, seen).map(Math.cbrt));
+  const simulatedRgb = multiply(VISIONS[vision], light).map((c) => Math.min(Math.max(c, 0), 1));
+  return multiply(OKLAB, multiply(CONES, simulatedRgb).map(Math.cbrt));
 }
 
-test("U12: neighbouring terms differ by 10 for all four kinds of vision", () => {
+test("U12: the colors of adjacent terms differ by at least 10 for four types of color vision", () => {
   const fills = Array.from({ length: 7 }, (_, term) => token(`t${term}`)[0]);
-  // A known pair: OKLab has white at 1 and black at 0.
+  // Sanity check: in OKLab, white has lightness 1 and black has 0.
   assert.ok(Math.abs(oklab("#ffffff", "normal")[0] - oklab("#000000", "normal")[0] - 1) < 1e-3);
-  const least = Object.keys(VISIONS).map((vision) => {
-    const colours = fills.map((hex) => oklab(hex, vision));
-    const apart = colours.map((colour, at) => {
-      const next = colours[(at + 1) % colours.length];
-      return 100 * Math.hypot(...colour.map((part, axis) => part - next[axis]));
+  const minima = Object.keys(VISIONS).map((vision) => {
+    const colors = fills.map((hex) => oklab(hex, vision));
+    const distance = colors.map((color, at) => {
+      const next = colors[(at + 1) % colors.length];
+      return 100 * Math.hypot(...color.map((part, axis) => part - next[axis]));
     });
-    return [vision, Math.min(...apart)];
+    return [vision, Math.min(...distance)];
   });
-  console.log(`# U12: neighbouring terms differ by ${least.map(([vision, apart]) =>
-    `${apart.toFixed(1)} (${vision})`).join(", ")} at the least; the goal is 10`);
-  for (const [vision, apart] of least) assert.ok(apart >= 10, `${vision}: ${apart}`);
+  console.log(`# U12: adjacent terms differ by at least ${minima.map(([vision, distance]) =>
+    `${distance.toFixed(1)} (${vision})`).join(", ")}; the goal is 10`);
+  for (const [vision, distance] of minima) assert.ok(distance >= 10, `${vision}: ${distance}`);
 });

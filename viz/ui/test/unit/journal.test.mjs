@@ -1,3 +1,5 @@
+// Tests the browser's event storage: core/journal.js and the payload cache in core/payloads.js.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CHUNK_ROWS, CHUNKS_MAX, Journal, StringTable } from "../../core/journal.js";
@@ -8,7 +10,7 @@ import { event, journalOf } from "./support.mjs";
 
 const ALL = () => true;
 
-test("a row gives back what its event said", () => {
+test("a row returns the fields of its event", () => {
   const journal = journalOf(event(3, { node: "n\u0000x", text: "grüße \u{1f600}", late: true }));
   const row = journal.row(3);
   assert.equal(row.node, "n\u0000x");
@@ -20,21 +22,21 @@ test("a row gives back what its event said", () => {
   assert.equal(journal.row(4), null);
 });
 
-test("an ordinal is taken once", () => {
+test("a second event with the same ordinal is ignored", () => {
   const journal = journalOf(event(1, { text: "first" }));
   assert.equal(journal.put(event(1, { text: "second" }), false), false);
   assert.equal(journal.row(1).text, "first");
   assert.equal(journal.count, 1);
 });
 
-test("history may come before what is there, across chunks", () => {
+test("earlier events can be inserted before existing ones, across chunks", () => {
   const journal = journalOf(event(CHUNK_ROWS + 1), event(CHUNK_ROWS));
   journal.put(event(CHUNK_ROWS - 1), false);
   assert.equal(journal.first, CHUNK_ROWS - 1);
   assert.equal(journal.end, CHUNK_ROWS + 2);
 });
 
-test("the nearest event with a flag is found over chunks, folds and what is not held", () => {
+test("the nearest event with a flag is found across chunks, folds and unloaded ranges", () => {
   const far = 5 * CHUNK_ROWS + 7;
   const leads = { type: "role.change", d: { to: "leader" } };
   const journal = journalOf(event(3, leads), event(CHUNK_ROWS - 1), event(CHUNK_ROWS), event(far),
@@ -57,20 +59,20 @@ test("lost events are marked as a gap", () => {
   assert.ok(journalOf(event(0, { type: "trace.gap" })).row(0).flags & GAP);
 });
 
-test("long text is cut, and text with the inner mark does no harm", () => {
+test("long text is truncated, and the internal separator is removed from it", () => {
   const journal = journalOf(event(0, { text: "\u001fa\u001f".repeat(1000) }));
   assert.ok(journal.row(0).text.length <= 400);
   assert.match(journal.row(0).text, /^a+$/);
 });
 
-test("wrong types in an event are survived", () => {
+test("fields of the wrong type are tolerated", () => {
   const journal = journalOf({ n: 0, at: NaN, d: { key: 7, entries: [null, 3, { key: {} }] } });
   assert.equal(journal.row(0).type, "");
   journal.put({ n: 1, at: 1, term: -5, type: 5, node: {}, text: null, d: null }, false);
   assert.equal(journal.row(1).term, 0);
 });
 
-test("beyond a million events the oldest chunk goes, whole", () => {
+test("beyond a million events, the oldest chunk is evicted as a whole", () => {
   const journal = new Journal();
   for (let chunk = 0; chunk <= CHUNKS_MAX; chunk += 1) {
     journal.put(event(chunk * CHUNK_ROWS), true);
@@ -89,7 +91,7 @@ test("beyond a million events the oldest chunk goes, whole", () => {
   assert.equal(rows.length, CHUNKS_MAX * 2);
 });
 
-test("a fold takes one row and the room of what it hides", () => {
+test("a fold is one row that stands for its whole range of ordinals", () => {
   const journal = journalOf(event(0));
   journal.putFold({ from: 1, to: 100, counts: {} });
   journal.put(event(100), false);
@@ -100,7 +102,7 @@ test("a fold takes one row and the room of what it hides", () => {
   assert.equal(journal.count, 2);
 });
 
-test("names beyond the limit share a number instead of growing", () => {
+test("strings beyond the table's limit share its last index", () => {
   const names = new StringTable();
   for (let i = 0; i < 6000; i += 1) names.intern(`name ${i}`);
   assert.equal(names.list.length, 4096);
@@ -108,7 +110,7 @@ test("names beyond the limit share a number instead of growing", () => {
   assert.equal(names.intern("name 17"), 17);
 });
 
-test("payloads keep what was used last and never more than their limit", () => {
+test("the payload cache keeps recently used events and stays within its limit", () => {
   const payloads = new PayloadCache(4);
   for (let n = 0; n < 100; n += 1) {
     payloads.put(event(n));
@@ -119,14 +121,15 @@ test("payloads keep what was used last and never more than their limit", () => {
   assert.equal(payloads.get(99)?.n, 99);
 });
 
-test("a sentence comes back as it was, whatever its letters", () => {
+test("descriptions round-trip with any Unicode characters", () => {
   const journal = new Journal();
-  const texts = ["plain", "", "na\u00efve n\u0153uds", "\u65e5\u672c", "ascii, then \u{1f600}", "plain again"];
+  const texts = ["plain", "", "na\u00efve n\u0153uds", "\u65e5\u672c", "ascii, then \u{1f600}",
+    "plain again"];
   texts.forEach((text, n) => journal.put(event(n, { text }), false));
   assert.deepEqual(texts.map((_, n) => journal.row(n).text), texts);
 });
 
-test("a million events take 50 bytes each and a quarter more than their text", () => {
+test("an event uses at most 50 bytes plus 1.25 times the size of its text", () => {
   const journal = new Journal();
   const count = 100_000;
   for (let n = 0; n < count; n += 1) {

@@ -1,15 +1,17 @@
+// Tests core/repeats.js: collapsing repeated events into one row of the event table.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compileFilter, DEFAULT_FILTER, parseFilter } from "../../core/filter.js";
 import { reduce } from "../../core/reduce.js";
 import { Rows } from "../../core/table.js";
-import { event, record } from "./support.mjs";
+import { clientState, event } from "./support.mjs";
 
-// What the table shows of these events by default: the text of each row.
+// Returns the text of each row that the table shows for `events`. `others` is the number of peers.
 function rowsOf(events, { others = 2, filter = DEFAULT_FILTER } = {}) {
-  const shown = record();
-  reduce(shown, { type: "events", from: 0, events });
-  const { journal } = shown;
+  const client = clientState();
+  reduce(client, { type: "events", from: 0, events });
+  const { journal } = client;
   const rows = new Rows();
   rows.refilter(journal, compileFilter(parseFilter(filter), journal));
   return Array.from({ length: rows.length }, (_, at) => {
@@ -18,7 +20,7 @@ function rowsOf(events, { others = 2, filter = DEFAULT_FILTER } = {}) {
   });
 }
 
-// A leader that beats, and is not heard by these.
+// Returns two events: n1 sends a heartbeat to `to`, and the message is dropped.
 function lost(n, to, more = {}) {
   const id = `n1.1.${n}`;
   return [
@@ -28,7 +30,7 @@ function lost(n, to, more = {}) {
   ];
 }
 
-test("heartbeats that reach nobody are one row, and those that one misses another", () => {
+test("dropped heartbeats collapse into one row that names the unreached peers", () => {
   const all = [0, 1, 2, 3].flatMap((at) => lost(at * 2, at % 2 ? "n2" : "n3"));
   assert.deepEqual(rowsOf(all), ["4 heartbeats from n1 reach no peer"]);
   assert.deepEqual(rowsOf(all, { others: 4 }), ["4 heartbeats from n1 do not reach n3, n2"]);
@@ -36,14 +38,14 @@ test("heartbeats that reach nobody are one row, and those that one misses anothe
   assert.deepEqual(rowsOf(lost(0, "n2")), ["n1 loses a message to n2: loss"]);
 });
 
-test("the same entries that are sent again and again are one row, for ten seconds", () => {
+test("retransmissions of the same entries collapse into one row per ten seconds", () => {
   const probe = (n, at) => event(n, { at, type: "msg.send", text: "n1 sends to n2: entry 7",
     d: { id: `a${n}`, to: "n2", kind: "AppendEntries", hb: false } });
   const events = [0, 1, 2, 9.9, 10, 11].map((s, n) => probe(n, 1e15 + s * 1e6));
   assert.deepEqual(rowsOf(events), ["4 × n1 sends to n2: entry 7", "2 × n1 sends to n2: entry 7"]);
 });
 
-test("notable events have a row each, and what follows an election begins anew", () => {
+test("notable events are never collapsed, and an election starts new groups", () => {
   const vote = (n) => event(n, { type: "vote", text: "n2 votes for n1", d: { granted: true } });
   const probe = (n) => event(n, { type: "msg.send", text: "n1 asks n2", d: { kind: "PreVote" } });
   const won = event(6, { type: "role.change", text: "n1 leads", d: { to: "leader" } });
@@ -52,11 +54,11 @@ test("notable events have a row each, and what follows an election begins anew",
     "n2 votes for n1", "n1 leads", "2 × n1 asks n2"]);
 });
 
-test("many kinds take no more room than there is", () => {
-  const shown = record();
+test("the memory for tracking repeats is bounded", () => {
+  const client = clientState();
   const events = Array.from({ length: 5000 }, (_, n) => event(n, { type: "apply" }));
-  reduce(shown, { type: "events", from: 0, events });
-  const { recent, older } = shown.heartbeats.repeats;
+  reduce(client, { type: "events", from: 0, events });
+  const { recent, older } = client.heartbeats.repeats;
   assert.ok(recent.size + older.size <= 1024);
-  assert.equal(shown.journal.repeated.size, 0);
+  assert.equal(client.journal.repeated.size, 0);
 });

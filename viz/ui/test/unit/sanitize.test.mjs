@@ -1,16 +1,18 @@
+// Tests core/sanitize.js: making untrusted text safe to display.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatJson, sanitize, sanitizeBlock } from "../../core/sanitize.js";
 import { event } from "./support.mjs";
 
-test("ordinary text of any language stays as it is", () => {
+test("ordinary text in any language is unchanged", () => {
   const texts = ["plain", "grüße", "日本語", "שלום", "مرحبا", "नमस्ते", "🙂", "<b>&amp;</b>", "a  b"];
   for (const text of texts) {
     assert.equal(sanitize(text), text);
   }
 });
 
-test("characters that cannot be seen, or that reorder, are spelled out", () => {
+test("invisible and bidirectional control characters are shown as code points", () => {
   assert.equal(sanitize("a\u202eb"), "a⟨202e⟩b");
   assert.equal(sanitize("\u0000\n\r\t\u001b[31m"), "⟨0000⟩⟨000a⟩⟨000d⟩⟨0009⟩⟨001b⟩[31m");
   assert.equal(sanitize("x\u200by\u2066z\ufeff\u2069"), "x⟨200b⟩y⟨2066⟩z⟨feff⟩⟨2069⟩");
@@ -19,28 +21,28 @@ test("characters that cannot be seen, or that reorder, are spelled out", () => {
   assert.equal(sanitize("\ud800"), "⟨d800⟩");
 });
 
-test("stacks of combining marks do not grow over other rows", () => {
+test("long runs of combining marks are truncated", () => {
   assert.equal(sanitize(`z${"\u0301".repeat(50)}`), `z${"\u0301".repeat(3)}⟨…⟩`);
 });
 
-test("long text is cut and says so", () => {
+test("long text is truncated with an ellipsis", () => {
   assert.equal(sanitize("x".repeat(500), 10), `${"x".repeat(10)}…`);
   assert.equal(sanitize("x".repeat(10), 10), "x".repeat(10));
 });
 
-test("what is not text is shown as text", () => {
+test("values that are not strings are converted to text", () => {
   assert.equal(sanitize(undefined), "");
   assert.equal(sanitize(null), "");
   assert.equal(sanitize(7), "7");
   assert.equal(sanitize({}), "[object Object]");
 });
 
-test("a block keeps its lines and nothing else that is unseen", () => {
+test("a block keeps its newlines and escapes other invisible characters", () => {
   assert.equal(sanitizeBlock("a\n  b\u202e", 100), "a\n  b⟨202e⟩");
   assert.match(sanitizeBlock("x".repeat(50), 10), /^x{10}\n… truncated after 10 characters$/);
 });
 
-test("JSON is laid out with short parts on one line", () => {
+test("formatted JSON keeps short values on one line", () => {
   assert.equal(formatJson({ a: 1, b: { c: [1, 2] } }), '{\n  "a": 1,\n  "b": {"c":[1,2]}\n}');
   assert.deepEqual(JSON.parse(formatJson(event(5))), event(5));
   assert.equal(formatJson({}), "{}");

@@ -1,17 +1,20 @@
+// Tests core/search.js: searching through vizor's API and in a local file.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeeker } from "../../core/cursor.js";
-import { findNearestRemote, findNearest, searchPatterns } from "../../core/search.js";
+import { findNearest, findNearestRemote, searchPatterns } from "../../core/search.js";
 import { source } from "../../core/payloads.js";
 
-// A vizor whose record is [first, end), with matches here; it looks at `reach` events at once.
-function searched(matches, { first = 0, end = 1000, reach = 100 } = {}) {
+// Fakes /api/search for an event log [first, end) in which the ordinals `matches` match. Each
+// request scans at most `reach` events. Returns the fetch function and the requested paths.
+function fakeSearchApi(matches, { first = 0, end = 1000, reach = 100 } = {}) {
   const paths = [];
-  const ask = async (path) => {
+  const fetchJson = async (path) => {
     paths.push(path);
-    const [, way, at] = /^search\?n=1&(from|before)=(\d+)&q=/.exec(path);
+    const [, direction, at] = /^search\?n=1&(from|before)=(\d+)&q=/.exec(path);
     const begin = Math.min(Math.max(Number(at), first), end);
-    if (way === "from") {
+    if (direction === "from") {
       const stop = Math.min(begin + reach, end);
       const found = matches.find((n) => n >= begin && n < stop);
       return { numbers: found === undefined ? [] : [found], next: found ?? stop, first, end };
@@ -20,34 +23,34 @@ function searched(matches, { first = 0, end = 1000, reach = 100 } = {}) {
     const found = matches.findLast((n) => n < begin && n >= stop);
     return { numbers: found === undefined ? [] : [found], next: found ?? stop, first, end };
   };
-  return { ask, paths };
+  return { fetchJson, paths };
 }
 
-test("the nearest match is found in either direction, over as many answers as it takes", async () => {
-  const { ask, paths } = searched([3, 500, 750]);
-  assert.equal(await findNearestRemote(ask, "x", 3, 1), 500);
-  assert.equal(await findNearestRemote(ask, "x", 500, 1), 750);
-  assert.equal(await findNearestRemote(ask, "x", 750, 1), -1);
-  assert.equal(await findNearestRemote(ask, "x", 750, -1), 500);
-  assert.equal(await findNearestRemote(ask, "x", 500, -1), 3);
-  assert.equal(await findNearestRemote(ask, "x", 3, -1), -1);
+test("the nearest match is found in either direction, across several requests", async () => {
+  const { fetchJson, paths } = fakeSearchApi([3, 500, 750]);
+  assert.equal(await findNearestRemote(fetchJson, "x", 3, 1), 500);
+  assert.equal(await findNearestRemote(fetchJson, "x", 500, 1), 750);
+  assert.equal(await findNearestRemote(fetchJson, "x", 750, 1), -1);
+  assert.equal(await findNearestRemote(fetchJson, "x", 750, -1), 500);
+  assert.equal(await findNearestRemote(fetchJson, "x", 500, -1), 3);
+  assert.equal(await findNearestRemote(fetchJson, "x", 3, -1), -1);
   assert.ok(paths.length > 10);
 });
 
-test("a text goes as it is, and no cursor begins at the oldest", async () => {
-  const { ask, paths } = searched([0]);
-  assert.equal(await findNearestRemote(ask, "a&b c", -1, 1), 0);
+test("the query is URL-encoded, and without a cursor the search starts at the oldest event", async () => {
+  const { fetchJson, paths } = fakeSearchApi([0]);
+  assert.equal(await findNearestRemote(fetchJson, "a&b c", -1, 1), 0);
   assert.match(paths[0], /from=0&q=a%26b%20c$/);
-  assert.equal(await findNearestRemote(ask, "x", -1, -1), -1);
+  assert.equal(await findNearestRemote(fetchJson, "x", -1, -1), -1);
 });
 
-test("a record that lost its beginning ends where it begins now", async () => {
-  const { ask } = searched([], { first: 400 });
-  assert.equal(await findNearestRemote(ask, "x", 10, -1), -1);
-  assert.equal(await findNearestRemote(ask, "x", 10, 1), -1);
+test("the search terminates if the oldest events have been evicted", async () => {
+  const { fetchJson } = fakeSearchApi([], { first: 400 });
+  assert.equal(await findNearestRemote(fetchJson, "x", 10, -1), -1);
+  assert.equal(await findNearestRemote(fetchJson, "x", 10, 1), -1);
 });
 
-test("a record from a file is searched by the page", async () => {
+test("a recording opened from a file is searched in the browser", async () => {
   source.local = [{ n: 0, text: "Vote" }, { n: 1 }, { n: 2, d: { key: "vote" } }];
   try {
     assert.equal(await findNearest("VOTE", 0, 1), 2);
@@ -58,7 +61,7 @@ test("a record from a file is searched by the page", async () => {
   }
 });
 
-test("after the last match comes the first again, and what is nowhere is said", async () => {
+test("the search wraps around, and reports when nothing matches", async () => {
   source.local = [0, 1, 2, 3].map((n) => ({ n, at: 1e15, text: n % 2 ? "votes for n2" : "x" }));
   const journal = { count: 4, has: () => true };
   const store = { journal, cursor: 3, position: 4, loading: false, notice: "", changed() {},
@@ -79,7 +82,7 @@ test("after the last match comes the first again, and what is nowhere is said", 
   }
 });
 
-test("terms and times are found as the table writes them, letters as vizor keeps them", async () => {
+test("terms and times match as displayed, and text is escaped as vizor stores it", async () => {
   const at = new Date(2026, 11, 20, 14, 56, 25, 703).getTime() * 1000;
   source.local = [0, 0, 1.4, 61, 3600, 86_400].map((s, n) =>
     ({ n, at: at + s * 1e6, term: n < 3 ? 3 : 30, d: {} }));
@@ -92,7 +95,7 @@ test("terms and times are found as the table writes them, letters as vizor keeps
     assert.equal(await findNearest("14:56:25", 1, 1), 5, "the same time on the next day");
     assert.equal(await findNearest("14:56:25.70", 5, -1), 0);
     assert.equal(await findNearest("14:57", -1, 1), 3);
-    assert.equal(await findNearest("14:58", -1, 1), 4, "nothing happened then: what came next");
+    assert.equal(await findNearest("14:58", -1, 1), 4, "the next event after that time");
     assert.equal(await findNearest("23:59", -1, 1), 5);
   } finally {
     source.local = null;

@@ -1,3 +1,5 @@
+// Tests core/table.js: the filtered row list and virtual scrolling.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CHUNK_ROWS } from "../../core/journal.js";
@@ -18,7 +20,7 @@ test("rows are found by ordinal", () => {
   assert.equal(rows.at(-1), -1);
 });
 
-test("what comes into the middle of the rows leaves the others as they are", () => {
+test("refiltering a range leaves the rows outside it unchanged", () => {
   const ordinals = (rows) => [...rows.list.slice(0, rows.length)];
   const journal = journalOf(event(3), event(CHUNK_ROWS + 5));
   journal.putFold({ from: 4, to: CHUNK_ROWS + 5, counts: {} });
@@ -28,10 +30,10 @@ test("what comes into the middle of the rows leaves the others as they are", () 
 
   journal.removeFold(4);
   for (let n = 4; n < 9000; n += 1) if (n < 7 || n > CHUNK_ROWS + 5) journal.put(event(n), false);
-  const looked = [];
-  const even = (n) => looked.push(n) && n % 2 === 0;
+  const visited = [];
+  const even = (n) => visited.push(n) && n % 2 === 0;
   rows.refilter(journal, even, 4, CHUNK_ROWS);
-  assert.deepEqual(looked, [4, 5, 6]);
+  assert.deepEqual(visited, [4, 5, 6]);
   assert.deepEqual(ordinals(rows), [3, 4, 6, CHUNK_ROWS + 5]);
   assert.equal(rows.scannedEnd, 9000);
 
@@ -40,7 +42,7 @@ test("what comes into the middle of the rows leaves the others as they are", () 
   assert.equal(rows.at(rows.length - 1), 8999);
 });
 
-test("a record that began anew leaves no rows of the one before", () => {
+test("clearing the journal removes all old rows", () => {
   const journal = journalOf(event(3), event(50));
   const rows = new Rows();
   rows.refilter(journal, ALL);
@@ -51,71 +53,71 @@ test("a record that began anew leaves no rows of the one before", () => {
 });
 
 function scroll(rows, viewport = 440) {
-  const it = new VirtualScroll();
-  it.rows = rows;
-  it.heightPx = viewport;
-  return it;
+  const scroller = new VirtualScroll();
+  scroller.rows = rows;
+  scroller.heightPx = viewport;
+  return scroller;
 }
 
 test("a short table scrolls pixel by pixel", () => {
-  const it = scroll(1000);
-  it.scrolledTo(2211);
-  assert.equal(it.y, 2211);
-  assert.equal(it.firstRow, 100);
-  assert.equal(it.top, 2211);
+  const scroller = scroll(1000);
+  scroller.scrolledTo(2211);
+  assert.equal(scroller.y, 2211);
+  assert.equal(scroller.firstRow, 100);
+  assert.equal(scroller.top, 2211);
 });
 
-test("a million rows fit into a scroller that browsers can make", () => {
-  const it = scroll(1_000_000);
-  assert.ok(it.scrollerHeight <= 8_000_000);
-  it.scrolledTo(it.scrollerHeight - it.heightPx);
-  assert.equal(it.y, it.yMax);
-  assert.equal(it.firstRow, 999_980);
-  it.scrolledTo(0);
-  assert.equal(it.y, 0);
+test("a million rows fit within the browser's maximum element height", () => {
+  const scroller = scroll(1_000_000);
+  assert.ok(scroller.scrollerHeight <= 8_000_000);
+  scroller.scrolledTo(scroller.scrollerHeight - scroller.heightPx);
+  assert.equal(scroller.y, scroller.yMax);
+  assert.equal(scroller.firstRow, 999_980);
+  scroller.scrolledTo(0);
+  assert.equal(scroller.y, 0);
 });
 
-test("in a million rows a wheel step still moves by its pixels, the thumb in proportion", () => {
-  const it = scroll(1_000_000);
-  it.scrolledTo(4_000_000);
-  const before = it.y;
+test("with a million rows, the wheel scrolls by pixels and the scrollbar proportionally", () => {
+  const scroller = scroll(1_000_000);
+  scroller.scrolledTo(4_000_000);
+  const before = scroller.y;
   assert.ok(before > 10_000_000);
-  it.scrolledTo(4_000_100);
-  assert.equal(it.y, before + 100);
+  scroller.scrolledTo(4_000_100);
+  assert.equal(scroller.y, before + 100);
 });
 
 test("every row of a million can be reached", () => {
-  const it = scroll(1_000_000);
+  const scroller = scroll(1_000_000);
   for (const row of [0, 1, 499_999, 999_998, 999_999]) {
-    it.reveal(row);
-    const visible = it.yOf(row) - it.y;
-    assert.ok(visible >= 0 && visible <= it.heightPx - 22, `row ${row} at ${visible}`);
+    scroller.reveal(row);
+    const visible = scroller.yOf(row) - scroller.y;
+    assert.ok(visible >= 0 && visible <= scroller.heightPx - 22, `row ${row} at ${visible}`);
   }
 });
 
 test("open details push later rows down and count as their row", () => {
-  const it = scroll(100);
-  it.openRow = 3;
-  it.openHeight = 200;
-  assert.equal(it.yOf(3), 66);
-  assert.equal(it.yOf(4), 288);
-  it.moveTo(150);
-  assert.equal(it.firstRow, 3);
-  it.moveTo(288);
-  assert.equal(it.firstRow, 4);
-  it.moveTo(0);
-  it.heightPx = 100;
-  it.reveal(3);
-  assert.equal(it.y, 66);
+  const scroller = scroll(100);
+  scroller.openRow = 3;
+  scroller.openHeight = 200;
+  assert.equal(scroller.yOf(3), 66);
+  assert.equal(scroller.yOf(4), 288);
+  scroller.moveTo(150);
+  assert.equal(scroller.firstRow, 3);
+  scroller.moveTo(288);
+  assert.equal(scroller.firstRow, 4);
+  scroller.moveTo(0);
+  scroller.heightPx = 100;
+  scroller.reveal(3);
+  assert.equal(scroller.y, 66);
 });
 
 test("the position stays inside the table", () => {
-  const it = scroll(10);
-  it.moveTo(5000);
-  assert.equal(it.y, 0);
-  it.rows = 100;
-  it.moveTo(1e9);
-  assert.equal(it.y, 2200 - 440);
-  it.moveTo(-5);
-  assert.equal(it.y, 0);
+  const scroller = scroll(10);
+  scroller.moveTo(5000);
+  assert.equal(scroller.y, 0);
+  scroller.rows = 100;
+  scroller.moveTo(1e9);
+  assert.equal(scroller.y, 2200 - 440);
+  scroller.moveTo(-5);
+  assert.equal(scroller.y, 0);
 });

@@ -1,4 +1,4 @@
-// The last entries' terms, out of the events that pass by.
+// Tests core/tail.js, which derives the terms of the last log entries from the event stream.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,13 +8,13 @@ const commit = (to, t) => ({ type: "commit", d: { from: to - 1, to, t, by: "quor
 const state = (...lasts) => ({ nodes: Object.fromEntries(lasts.map((last, at) =>
   [`n${at}`, { commit: Math.max(...lasts), last }])) });
 
-test("each node's last entries have the terms that were confirmed", () => {
+test("each node's last entries have the terms from the commit events", () => {
   const tail = new LogTail();
   tail.addEvents([commit(1, 1), commit(3, 1), { type: "apply", d: { last: 3 } }, commit(4, 2)]);
   assert.deepEqual(tail.rows(state(4, 4, 2)), [[1, 1, 1, 2], [1, 1, 1, 2], [1, 1, 0, 0]]);
 });
 
-test("where a term is not known there is no picture", () => {
+test("there are no rows if the term of an entry is unknown", () => {
   const tail = new LogTail();
   assert.deepEqual(tail.rows(null), []);
   assert.deepEqual(tail.rows(state(5)), []);
@@ -29,23 +29,25 @@ test("only the last entries are kept, however many there are", () => {
   assert.deepEqual(tail.rows(state(500)), [Array(COLUMNS).fill(3)]);
 });
 
-test("of a quiet cluster vizor is asked, once", async () => {
-  const put = { n: 7, at: 900, type: "log.append", d: { entries: [{ i: 2, op: "put", key: "city" }] } };
-  const record = { 5: { ...commit(1, 1), n: 5, at: 500 }, 7: put, 9: { ...commit(2, 1), n: 9, at: 950 } };
-  const asked = [];
-  const ask = async (path) => {
-    asked.push(path);
+test("the tail of an idle cluster is fetched from vizor, once", async () => {
+  const put = { n: 7, at: 900, type: "log.append",
+    d: { entries: [{ i: 2, op: "put", key: "city" }] } };
+  const eventLog = { 5: { ...commit(1, 1), n: 5, at: 500 }, 7: put,
+    9: { ...commit(2, 1), n: 9, at: 950 } };
+  const requests = [];
+  const fetchJson = async (path) => {
+    requests.push(path);
     const n = /events\?from=(\d+)&n=1$/.exec(path)?.[1];
-    if (n) return [record[n]];
+    if (n) return [eventLog[n]];
     if (path.includes("before=5000")) return { numbers: [], next: 100, first: 0 };
     return { numbers: path.includes("put") ? [7] : [9, 5], next: 5, first: 0 };
   };
   const tail = new LogTail();
   tail.before = 5000;
-  await tail.backfill(ask);
+  await tail.backfill(fetchJson);
   assert.deepEqual(tail.rows(state(2)), [[1, 1]]);
   assert.deepEqual([tail.at, tail.lastWrite], [950, { key: "city", at: 900 }]);
-  const { length } = asked;
-  await tail.backfill(ask);
-  assert.equal(asked.length, length);
+  const { length } = requests;
+  await tail.backfill(fetchJson);
+  assert.equal(requests.length, length);
 });

@@ -1,20 +1,27 @@
+// Tests core/values.js: the keys, leases and locks that the UI reconstructs from events.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterModel } from "../../core/model.js";
-import { keyTree, historyOf, lockHolders, leasesOf, lockName, valuesOf, valueText }
-  from "../../core/values.js";
+import {
+  historyOf, keyTree, leasesOf, lockHolders, lockName, valuesOf, valueText,
+} from "../../core/values.js";
 import { EntryTree } from "../../core/tree.js";
 import { event } from "./support.mjs";
 
-/** What a node tells of one entry, from its log to its store. */
-function entry(i, fields, decided) {
+/**
+ * Returns the events of appending, committing and applying entry `i`. `txnResult` is the payload of
+ * its txn.apply event, if it has one.
+ */
+function entry(i, fields, txnResult) {
   const h = `h${i}`;
-  const told = [
-    { type: "log.append", d: { first: i, prev: `h${i - 1}`, entries: [{ i, t: 1, h, ...fields }] } },
+  const events = [
+    { type: "log.append",
+      d: { first: i, prev: `h${i - 1}`, entries: [{ i, t: 1, h, ...fields }] } },
     { type: "commit", d: { from: i - 1, to: i, h, t: 1 } },
   ];
-  if (decided) told.push({ type: "txn.apply", d: { index: i, h, ...decided } });
-  return [...told, { type: "apply", d: { first: i, last: i, hs: [h], revs: [i + 100] } }];
+  if (txnResult) events.push({ type: "txn.apply", d: { index: i, h, ...txnResult } });
+  return [...events, { type: "apply", d: { first: i, last: i, hs: [h], revs: [i + 100] } }];
 }
 
 function storeOf(...entries) {
@@ -27,7 +34,7 @@ function storeOf(...entries) {
 const LOCK = "backup/1234567890";
 const GRANTED = { op: "txn" };
 
-test("a store has what puts, deletes and transactions left, at their revisions", () => {
+test("puts, deletes and transactions determine each key's value and history", () => {
   const model = storeOf(
     entry(2, { op: "put", key: "a", val: "1", vlen: 1 }),
     entry(3, { op: "txn" }, { rev: 103, keys: [{ key: "a", val: "2", vlen: 1 },
@@ -42,27 +49,28 @@ test("a store has what puts, deletes and transactions left, at their revisions",
   assert.deepEqual(history, [[105, "(deleted)"], [103, "x… (300 bytes)"]]);
 });
 
-test("the first of those who want a name holds it, and the next one when its lease ends", () => {
+test("the first waiter holds a lock, and the next one acquires it when that lease ends", () => {
   const [one, other] = [7, 8].map((lease, at) => entry(2 + at, GRANTED,
     { granted: [{ lease, ttl_us: 10e6 }],
       keys: [{ key: `backup/${lease}234567890`, val: `host:${lease}`, vlen: 6, lease }] }));
-  const end = entry(4, { op: "txn" },
+  const revoke = entry(4, { op: "txn" },
     { revoked_leases: [7], keys: [{ key: "backup/7234567890", deleted: true }] });
   const holder = (model) => {
     const leases = leasesOf(model, valuesOf(model));
     return [leases.map(({ id }) => id), [...lockHolders(leases)].map((write) => write.val)];
   };
   assert.deepEqual(holder(storeOf(one, other)), [[7, 8], ["host:7"]]);
-  assert.deepEqual(holder(storeOf(one, other, end)), [[8], ["host:8"]]);
+  assert.deepEqual(holder(storeOf(one, other, revoke)), [[8], ["host:8"]]);
   assert.deepEqual([LOCK, "app/7", "123456789"].map(lockName), ["backup", "", ""]);
 });
 
-test("signs of life and what watchers were told are as of the cursor, and count once", () => {
+test("keep-alives and watch notifications are reported as of the cursor, without duplicates", () => {
   const { tree } = storeOf();
   for (let again = 0; again < 2; again += 1) {
     for (const n of [50, 60]) {
       tree.apply(event(n, { type: "client.req", d: { kind: "keepalive", lease: 7 } }));
-      tree.apply(event(n + 1, { type: "client.resp", d: { watch_events: [{ key: "a", rev: 9 }] } }));
+      tree.apply(event(n + 1,
+        { type: "client.resp", d: { watch_events: [{ key: "a", rev: 9 }] } }));
     }
   }
   assert.equal(tree.leaseWatch.lastKeepAlive(7, 60), event(50).at);
@@ -73,12 +81,13 @@ test("signs of life and what watchers were told are as of the cursor, and count 
   assert.deepEqual(tree.leaseWatch.notifyingNodes("a", 8, 100), []);
 });
 
-test("keys are a tree of what they share up to a '/', and a closed branch hides its keys", () => {
+test("keys form a tree by '/' prefixes, and a collapsed branch hides its keys", () => {
   const keys = ["a/b/1", "a/b/2", "c/d", "e", "x/1", "x/y/2", "x/y/3"];
   const lines = (closed = []) => keyTree(keys, new Set(closed))
     .map(({ depth, name, keys: count }) => `${depth} ${name}${count ? ` ${count}` : ""}`);
   assert.deepEqual(lines(), ["0 a/b/ 2", "1 1", "1 2", "0 c/d", "0 e", "0 x/ 3", "1 1", "1 y/ 2",
     "2 2", "2 3"]);
-  assert.deepEqual(lines(["a/b/", "x/y/"]), ["0 a/b/ 2", "0 c/d", "0 e", "0 x/ 3", "1 1", "1 y/ 2"]);
+  assert.deepEqual(lines(["a/b/", "x/y/"]),
+    ["0 a/b/ 2", "0 c/d", "0 e", "0 x/ 3", "1 1", "1 y/ 2"]);
   assert.deepEqual(lines(["x/"]), ["0 a/b/ 2", "1 1", "1 2", "0 c/d", "0 e", "0 x/ 3"]);
 });

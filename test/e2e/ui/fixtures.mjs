@@ -1,18 +1,19 @@
-// What every browser test starts from: one browser a file, and a vizor with a short story.
+// Shared fixtures for the browser tests. Importing this module launches one browser for the test
+// file and closes it after the last test.
 
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { after, before } from "node:test";
 import { FakeVizor } from "../../../viz/ui/test/fake_vizor.mjs";
 import { recordedEvents, stateAfter } from "../../../viz/ui/test/recorded.mjs";
-import { Story } from "../../../viz/ui/test/story.mjs";
-import { ARTEFACTS, openBrowser, openTab, OVERVIEW } from "./browser.mjs";
-import { rowsOf, until, waitForLeader } from "./look.mjs";
+import { FakeCluster } from "../../../viz/ui/test/fake_cluster.mjs";
+import { ARTIFACTS, openBrowser, openTab, OVERVIEW } from "./browser.mjs";
+import { rowsOf, until, waitForLeader } from "./helpers.mjs";
 
 let browser;
 
 before(async () => {
-  mkdirSync(ARTEFACTS, { recursive: true });
+  mkdirSync(ARTIFACTS, { recursive: true });
   browser = await openBrowser();
 });
 
@@ -20,31 +21,39 @@ after(async () => {
   await browser.close();
 });
 
-export function tabOn(url, options) {
+/** Opens a tab in the shared browser; see openTab(). */
+export function newTab(url, options) {
   return openTab(browser, url, options);
 }
 
-// A vizor with a short story, a tab on it, and the check that the tab did nothing it must not.
-export async function scene(run, options = {}) {
+/**
+ * Starts a fake vizor with a FakeCluster that has elected node0 and committed some writes, opens a
+ * tab on it, and calls run({vizor, cluster, url, tab, page}). Then asserts that the tab had no
+ * problems.
+ *
+ * Options, besides those of openTab(): `names` (the nodes), `writes` (default 6), `hash` (the URL
+ * fragment; default OVERVIEW) and `empty` (start without events).
+ */
+export async function withFakeCluster(run, options = {}) {
   const vizor = new FakeVizor();
   const url = await vizor.start();
-  const story = new Story(options.names ?? ["node0", "node1", "node2"]);
+  const cluster = new FakeCluster(options.names ?? ["node0", "node1", "node2"]);
   if (!options.empty) {
-    story.elect("node0");
+    cluster.elect("node0");
     for (let i = 0; i < (options.writes ?? 6); i += 1) {
-      story.write(`k${i}`, `v${i}`);
-      story.beat();
+      cluster.write(`k${i}`, `v${i}`);
+      cluster.heartbeat();
     }
-    vizor.push(...story.take());
+    vizor.push(...cluster.drain());
   }
-  const tab = await tabOn(url + (options.hash ?? OVERVIEW), options);
+  const tab = await newTab(url + (options.hash ?? OVERVIEW), options);
   try {
     if (!options.empty) {
       await waitForLeader(tab.page);
       await until("show events", async () => (await rowsOf(tab.page)).length > 0);
     }
-    await run({ vizor, story, url, tab, page: tab.page });
-    assert.deepEqual(await tab.misdeeds(), []);
+    await run({ vizor, cluster, url, tab, page: tab.page });
+    assert.deepEqual(await tab.problems(), []);
   } finally {
     await tab.page.close();
     await vizor.stop();
@@ -64,20 +73,24 @@ const CHECKS = [
     missing: "112 events of node3", evidence: [] },
 ];
 
-// A vizor that has the recorded run, and a tab on it.
-export async function recorded(run, options = {}) {
+/**
+ * Starts a fake vizor with the five-node recording, opens a tab on it, and calls run({page, events,
+ * vizor, url}). Then asserts that the tab had no problems. Options, besides those of openTab():
+ * `checks` (invariant results), `hash` and `empty`.
+ */
+export async function withRecording(run, options = {}) {
   const vizor = new FakeVizor();
   const url = await vizor.start();
   const events = options.empty ? [] : recordedEvents();
   vizor.push(events, { ...stateAfter(events), counters: {}, checks: options.checks ?? CHECKS });
-  const tab = await tabOn(url + (options.hash ?? OVERVIEW), options);
+  const tab = await newTab(url + (options.hash ?? OVERVIEW), options);
   try {
     if (!options.empty) {
       await until("draw the scrubber", async () =>
         /of 3,300/.test(await tab.page.textContent("#scrub-text")));
     }
     await run({ page: tab.page, events, vizor, url });
-    assert.deepEqual(await tab.misdeeds(), []);
+    assert.deepEqual(await tab.problems(), []);
   } finally {
     await tab.page.close();
     await vizor.stop();

@@ -1,28 +1,29 @@
-// How the page looks and how fast it is: sizes, themes, long records. Pictures go to build/ui.
+// Tests rendering in the advanced views: long event logs, window sizes, zoom and themes.
+// Screenshots go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ARTEFACTS } from "./browser.mjs";
-import { rowsOf, says, until, waitForLeader } from "./look.mjs";
-import { newestRow, scene } from "./scene.mjs";
+import { ARTIFACTS } from "./browser.mjs";
+import { newestRow, withFakeCluster } from "./fixtures.mjs";
+import { rowsOf, until, waitForLeader, waitForText } from "./helpers.mjs";
 
-test("the table of a long record reaches its earliest events", async () => {
-  await scene(async ({ vizor, page }) => {
-    await says(page, "#events-summary", /earlier$/);
-    // Each time it reaches the first row, and a piece of history comes before it.
+test("the table can reach the first event of a long event log", async () => {
+  await withFakeCluster(async ({ vizor, page }) => {
+    await waitForText(page, "#events-summary", /earlier$/);
+    // Each press reaches the first loaded row, which makes the UI fetch an earlier batch.
     await until("show the first event", async () => {
       await page.keyboard.press("Home");
       return (await rowsOf(page)).some((row) => row.n === 0);
     });
     const count = String(vizor.events.length).slice(-3);
-    await says(page, "#events-summary", new RegExp(`of .*${count}`));
+    await waitForText(page, "#events-summary", new RegExp(`of .*${count}`));
   }, { writes: 150 });
 });
 
-test("scrolling up fetches earlier events in small pieces, each once", async () => {
-  await scene(async ({ vizor, page }) => {
-    await page.keyboard.press("h");  // a row for each event
+test("scrolling up fetches earlier events in small batches, each batch once", async () => {
+  await withFakeCluster(async ({ vizor, page }) => {
+    await page.keyboard.press("h");  // Show heartbeats, so that every event has a row.
     await page.hover(".scroller");
     vizor.fetched.length = 0;
     await until("reach the first event", async () => {
@@ -36,14 +37,14 @@ test("scrolling up fetches earlier events in small pieces, each once", async () 
     fetched.slice(1).forEach(([from, count], at) => assert.equal(from + count, fetched[at][0]));
     assert.equal(fetched.at(-1)[0], 0);
     const count = events.length.toLocaleString("en");
-    await says(page, "#events-summary", new RegExp(`^${count} of `));
+    await waitForText(page, "#events-summary", new RegExp(`^${count} of `));
   }, { writes: 500 });
 });
 
-test("earlier events that come while the table is scrolled move nothing in view", async () => {
-  await scene(async ({ vizor, page }) => {
+test("the visible rows stay in place when earlier events arrive during scrolling", async () => {
+  await withFakeCluster(async ({ vizor, page }) => {
     await page.keyboard.press("h");
-    // The user scrolls on in the moment in which the answer is there, and not yet in the table.
+    // Scroll further after the response has arrived but before its events are in the table.
     await page.evaluate(() => {
       const { json } = Response.prototype;
       Response.prototype.json = async function () {
@@ -63,12 +64,12 @@ test("earlier events that come while the table is scrolled move nothing in view"
     const rows = await rowsOf(page);
     const [from, count] = vizor.fetched[0];
     const top = rows[0].n - (from + count);
-    assert.ok(top > 0 && top < 20, `row ${top} of those that were there`);
+    assert.ok(top > 0 && top < 20, `the top row is row ${top} of those loaded before`);
   }, { writes: 160 });
 });
 
-test("a hundred thousand events stay smooth, live and while scrolling", async () => {
-  await scene(async ({ vizor, page }) => {
+test("rendering stays smooth with 100,000 events, live and while scrolling", async () => {
+  await withFakeCluster(async ({ vizor, page }) => {
     await page.evaluate(() => {
       globalThis.__frames = [];
       let last = performance.now();
@@ -94,7 +95,7 @@ test("a hundred thousand events stay smooth, live and while scrolling", async ()
       vizor.push(Array.from({ length: 1000 }, (_, i) => make(at + i)));
       await new Promise((done) => setTimeout(done, 16));
     }
-    await until("show the last", async () =>
+    await until("show the last event", async () =>
       (await newestRow(page)).n === before + 99_999, 60_000);
     await page.hover(".scroller");
     for (let i = 0; i < 40; i += 1) {
@@ -102,38 +103,39 @@ test("a hundred thousand events stay smooth, live and while scrolling", async ()
       await page.waitForTimeout(8);
     }
     const times = (await page.evaluate(() => globalThis.__frames)).sort((a, b) => a - b);
-    const at = (share) => times[Math.floor(times.length * share)];
-    const busy = ((await cpuMs()) - cpuBefore) / 100;
+    const at = (fraction) => times[Math.floor(times.length * fraction)];
+    const cpuUs = ((await cpuMs()) - cpuBefore) / 100;
     console.log(`# 100,000 events: ${times.length} frames, p50 ${at(0.5).toFixed(1)}, ` +
-      `p95 ${at(0.95).toFixed(1)} ms; ${busy.toFixed(1)} µs of processor time an event`);
-    // Processor time, because other work on the machine may delay a frame but not make it dearer.
-    // 100 µs leave half a core free at 5,000 events a second.
-    assert.ok(busy < 100, `an event takes ${busy} µs of processor time`);
+      `p95 ${at(0.95).toFixed(1)} ms; ${cpuUs.toFixed(1)} µs of CPU time per event`);
+    // Limit CPU time, because other load on the machine delays frames but does not increase their
+    // cost. At 5,000 events per second, 100 µs per event leaves half a core free.
+    assert.ok(cpuUs < 100, `${cpuUs} µs of CPU time per event`);
     assert.ok(at(0.5) < 250, `half of the frames take more than ${at(0.5)} ms`);
     assert.ok((await page.locator(".layer > .row").count()) < 80, "the pool of rows is fixed");
     await page.keyboard.press("Home");
-    await until("reach the first row", async () => (await rowsOf(page)).some((row) => row.chosen));
+    await until("reach the first row", async () =>
+      (await rowsOf(page)).some((row) => row.selected));
   });
 });
 
-test("every size and theme is laid out well", async () => {
-  const looks = [
+test("nothing overflows and controls are at least 24 px, in every size and theme", async () => {
+  const variants = [
     ["light", { colorScheme: "light" }], ["dark", { colorScheme: "dark", hash: "#view=flat" }],
     ["medium", { viewport: { width: 900, height: 900 } }],
     ["narrow", { viewport: { width: 320, height: 800 } }],
     ["nine", { names: Array.from({ length: 9 }, (_, i) => `node${i}`) }],
   ];
-  for (const [name, options] of looks) {
-    await scene(async ({ vizor, story, page }) => {
-      story.stop("node0");
-      story.elect("node2");
-      story.state.nodes.node1.role = "candidate";
-      story.state.faults = [{ id: "f", kind: "partition", nodes: ["node1"], text: "partition" }];
-      story.say();
-      vizor.push(...story.take());
+  for (const [name, options] of variants) {
+    await withFakeCluster(async ({ vizor, cluster, page }) => {
+      cluster.stop("node0");
+      cluster.elect("node2");
+      cluster.state.nodes.node1.role = "candidate";
+      cluster.state.faults = [{ id: "f", kind: "partition", nodes: ["node1"], text: "partition" }];
+      cluster.updateHealth();
+      vizor.push(...cluster.drain());
       await waitForLeader(page, (leader) => leader === "node2");
-      await page.screenshot({ path: join(ARTEFACTS, `${name}.png`), fullPage: true });
-      const faults = await page.evaluate(() => {
+      await page.screenshot({ path: join(ARTIFACTS, `${name}.png`), fullPage: true });
+      const problems = await page.evaluate(() => {
         const bad = [];
         if (document.documentElement.scrollWidth > innerWidth) bad.push("wider than the window");
         for (const target of document.querySelectorAll("button, input")) {
@@ -142,17 +144,17 @@ test("every size and theme is laid out well", async () => {
         }
         return bad;
       });
-      assert.deepEqual(faults, [], name);
+      assert.deepEqual(problems, [], name);
     }, options);
   }
 });
 
-test("in the overview a sentence ends with its room", async () => {
-  await scene(async ({ vizor, story, page }) => {
+test("the overview truncates a description to the available width", async () => {
+  await withFakeCluster(async ({ vizor, cluster, page }) => {
     for (const flag of [{}, { inferred: true }]) {
-      story.event("node-with-a-name", "log", "raft", "many words ".repeat(30), {}, flag);
+      cluster.event("node-with-a-name", "log", "raft", "many words ".repeat(30), {}, flag);
     }
-    vizor.push(...story.take());
+    vizor.push(...cluster.drain());
     for (const width of [1600, 1200, 1000, 640, 500, 320]) {
       await page.setViewportSize({ width, height: 900 });
       await until(`fit ${width} px`, () => page.evaluate(() => {
@@ -160,12 +162,12 @@ test("in the overview a sentence ends with its room", async () => {
         const fits = (text) => {
           const words = document.createRange();
           words.selectNodeContents(text);
-          const cutHere = text.textContent.endsWith("…");
-          const left = right(document.querySelector(".layer")) - right(cutHere ? words : text);
+          const truncated = text.textContent.endsWith("…");
+          const left = right(document.querySelector(".layer")) - right(truncated ? words : text);
           const [name, what] = [".node", ".what"].map((one) =>
             text.closest(".row").querySelector(one));
           const below = what.getBoundingClientRect().top > name.getBoundingClientRect().top + 9;
-          // Below time and node it has a line of its own, which the browser cuts off.
+          // In a narrow window the description has its own line, which the browser clips.
           return below ? right(text) <= innerWidth && text.scrollWidth > text.clientWidth
             : left >= 0 && left < 40 && right(name) <= what.getBoundingClientRect().left;
         };
@@ -178,56 +180,57 @@ test("in the overview a sentence ends with its room", async () => {
   });
 });
 
-// A browser that shows a window of 1600 × 900 px at 200 %, or one of 1280 × 1024 at 400 %, lays out
-// a half or a quarter of it.
-test("U11: at 200 and 400 % every view flows anew, and no word is cut off", async () => {
-  const looks = [["200", { width: 800, height: 450 }, 2], ["400", { width: 320, height: 256 }, 4]];
-  for (const [name, viewport, deviceScaleFactor] of looks) {
-    await scene(async ({ page }) => {
+// A 1600 × 900 px window at 200% zoom has a layout viewport of half that size, and a 1280 × 1024 px
+// window at 400% has a quarter.
+test("U11: every view reflows without clipped text at 200% and 400% zoom", async () => {
+  const variants = [["200", { width: 800, height: 450 }, 2],
+    ["400", { width: 320, height: 256 }, 4]];
+  for (const [name, viewport, deviceScaleFactor] of variants) {
+    await withFakeCluster(async ({ page }) => {
       const session = await page.context().newCDPSession(page);
       await session.send("Emulation.setDeviceMetricsOverride",
         { ...viewport, deviceScaleFactor, mobile: false });
       for (const key of ["1", "2", "3", "4", "5", "6", "7", "8"]) {
         await page.keyboard.press(key);
         await page.waitForTimeout(300);
-        const faults = await page.evaluate(() => {
+        const problems = await page.evaluate(() => {
           const bad = [];
           const wide = document.documentElement.scrollWidth - innerWidth;
           if (wide > 0) bad.push(`${wide} px wider than the window`);
           for (const element of document.querySelectorAll("button, label, h1, h2, h3, p")) {
             const box = element.getBoundingClientRect();
             if (box.width === 0 || element.matches(".unseen, .table-box *")) continue;
-            const cut = element.scrollWidth > Math.ceil(box.width) ||
+            const clipped = element.scrollWidth > Math.ceil(box.width) ||
               element.scrollHeight > Math.ceil(box.height) + 1;
-            if (cut || box.right > innerWidth + 1) bad.push(`cut off: ${element.textContent}`);
+            if (clipped || box.right > innerWidth + 1) bad.push(`clipped: ${element.textContent}`);
           }
           return bad;
         });
-        console.log(`# U11: ${name} %, view ${key}: ${faults.length} faults`);
-        assert.deepEqual(faults, [], `${name} %, view ${key}`);
+        console.log(`# U11: ${name} %, view ${key}: ${problems.length} problems`);
+        assert.deepEqual(problems, [], `${name} %, view ${key}`);
       }
-      await page.screenshot({ path: join(ARTEFACTS, `zoom-${name}.png`), fullPage: true });
+      await page.screenshot({ path: join(ARTIFACTS, `zoom-${name}.png`), fullPage: true });
     }, { viewport });
   }
 });
 
-test("the theme goes round by t and is kept; the help opens by ?", async () => {
-  await scene(async ({ page }) => {
+test("t cycles the theme, which survives a reload, and ? opens the help", async () => {
+  await withFakeCluster(async ({ page }) => {
     const theme = () => page.evaluate(() => document.documentElement.dataset.theme);
     for (const expected of ["light", "dark"]) {
       await page.keyboard.press("t");
       assert.equal(await theme(), expected);
     }
-    const ground = await page.evaluate(() => getComputedStyle(document.body).backgroundColor);
-    assert.equal(ground, "rgb(19, 21, 23)");
+    const background = await page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+    assert.equal(background, "rgb(19, 21, 23)");
     await page.reload();
     assert.equal(await theme(), "dark");
-    // Keys are heard as soon as the page is put together.
+    // Key presses are handled only after the UI has loaded.
     await page.waitForSelector("#tabs button");
     await page.keyboard.press("t");
     await page.keyboard.press("?");
     assert.equal(await page.locator("dialog[open] kbd").first().innerText(), "Space");
-    await page.screenshot({ path: join(ARTEFACTS, "help.png") });
+    await page.screenshot({ path: join(ARTIFACTS, "help.png") });
     await page.keyboard.press("Escape");
     assert.equal(await page.locator("dialog[open]").count(), 0);
   });

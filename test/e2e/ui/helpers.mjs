@@ -1,34 +1,42 @@
-// How a test reads the page: the same for the stand-in and for the real vizor.
+// Helpers that read and operate the web UI. They work with both the fake and the real vizor.
 
 import { sanitize } from "../../../viz/ui/core/sanitize.js";
 
+/**
+ * Polls `check` until it returns a truthy value, and returns that value. Throws after `timeoutMs`.
+ * `what` completes the message "waiting for the web UI to ...".
+ */
 export async function until(what, check, timeoutMs = 15_000) {
   const end = Date.now() + timeoutMs;
   for (;;) {
     const found = await check();
     if (found) return found;
-    if (Date.now() > end) throw new Error(`after ${timeoutMs} ms the page still does not ${what}`);
+    if (Date.now() > end) throw new Error(`waited ${timeoutMs} ms for the web UI to ${what}`);
     await new Promise((done) => setTimeout(done, 20));
   }
 }
 
-// The leader as sentence and ring name it; null if there is none or they do not agree.
+/**
+ * Returns the leader that both the health summary and the ring show, or null if there is none or
+ * they disagree. Advanced views only.
+ */
 export function leaderOf(page) {
   return page.evaluate(() => {
     const heading = document.querySelector("#verdict-text");
     const named = heading?.dataset.leader ?? "";
-    // A leader that was cut off may still wear its crown beside the new one.
-    const crowns = document.querySelectorAll('[data-node][data-role="leader"][data-alive="up"]');
+    // A partitioned leader may still be drawn as a leader next to the new one.
+    const leaders = document.querySelectorAll('[data-node][data-role="leader"][data-alive="up"]');
     const agree = named !== "" && heading.textContent.includes(named);
-    return agree && [...crowns].some((node) => node.dataset.node === named) ? named : null;
+    return agree && [...leaders].some((node) => node.dataset.node === named) ? named : null;
   });
 }
 
-/** Who leads as the first screen says it; null if nobody does. */
+/** Returns the leader that the home view's headline names, or null if there is none. */
 export function headlineLeaderOf(page) {
   return page.evaluate(() => document.querySelector("#headline")?.dataset.leader ?? null);
 }
 
+/** Waits until leaderOf() returns a name for which `accept` is true, and returns that name. */
 export async function waitForLeader(page, accept = () => true, timeoutMs = 15_000) {
   return until("name the leader", async () => {
     const leader = await leaderOf(page);
@@ -36,17 +44,21 @@ export async function waitForLeader(page, accept = () => true, timeoutMs = 15_00
   }, timeoutMs);
 }
 
-// Panels are drawn one after the other: what one of them says, another may not yet.
-export function says(page, selector, pattern) {
-  return until(`say ${pattern} in ${selector}`, async () =>
+/**
+ * Waits until the text of an element matches `pattern`. Panels are drawn in turn, so one panel can
+ * be up to date before another.
+ */
+export function waitForText(page, selector, pattern) {
+  return until(`show ${pattern} in ${selector}`, async () =>
     pattern.test(await page.textContent(selector)));
 }
 
-export function verdictOf(page) {
+/** Returns the one-line health summary of the advanced views. */
+export function healthOf(page) {
   return page.textContent("#verdict-text");
 }
 
-// The rows in view, from top to bottom, as of the next frame.
+/** Waits for the next frame and returns the visible rows of the event table, top to bottom. */
 export function rowsOf(page) {
   return page.evaluate(async () => {
     await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
@@ -57,7 +69,7 @@ export function rowsOf(page) {
         return {
           n: Number(row.dataset.n), top: box.top, height: box.height,
           text: text(".text"), node: text(".node"), details: text(".details"), flag: text(".flag"),
-          chosen: row.getAttribute("aria-selected") === "true",
+          selected: row.getAttribute("aria-selected") === "true",
         };
       })
       .sort((a, b) => a.top - b.top);
@@ -69,7 +81,7 @@ export async function setFilter(page, text) {
   await page.waitForTimeout(60);
 }
 
-// Opens the details of one event and gives back their text.
+// Opens the details of event `n` and returns their text.
 async function openEvent(page, n) {
   await setFilter(page, `n:${n}`);
   await until(`show event ${n}`, async () => (await rowsOf(page)).some((row) => row.n === n));
@@ -82,43 +94,46 @@ async function openEvent(page, n) {
   return page.textContent(".open pre");
 }
 
-// As many ordinals as one filter takes.
-const WALK_MAX = 40;
+// The number of ordinals to put in one filter.
+const FILTER_ORDINALS_MAX = 40;
 
-// Opens one event after the other and gives each one's row and details to `look`.
-export async function walkEvents(page, ordinals, look) {
+/** Opens each event in `ordinals` in ascending order and calls visit(row, details text). */
+export async function forEachEvent(page, ordinals, visit) {
   const sorted = [...ordinals].sort((a, b) => a - b);
-  for (let at = 0; at < sorted.length; at += WALK_MAX) {
-    await walkSome(page, sorted.slice(at, at + WALK_MAX), look);
+  for (let at = 0; at < sorted.length; at += FILTER_ORDINALS_MAX) {
+    await visitBatch(page, sorted.slice(at, at + FILTER_ORDINALS_MAX), visit);
   }
 }
 
-async function walkSome(page, sorted, look) {
+async function visitBatch(page, sorted, visit) {
   await openEvent(page, sorted[0]);
   await setFilter(page, `n:${sorted.join(",")}`);
   await page.keyboard.press("Escape");
   for (const n of sorted) {
-    const row = await until(`choose event ${n}`, async () =>
-      (await rowsOf(page)).find((one) => one.chosen && one.n === n));
+    const row = await until(`select event ${n}`, async () =>
+      (await rowsOf(page)).find((one) => one.selected && one.n === n));
     await until(`load event ${n}`, async () =>
       (await page.textContent(".open pre")) !== "loading …");
-    await look(row, await page.textContent(".open pre"));
+    await visit(row, await page.textContent(".open pre"));
     await page.keyboard.press("j");
   }
 }
 
-// A stranger's text as the open details show it: as a JSON string, then made visible.
+/** Returns untrusted text as the event details show it: JSON-escaped, then sanitized. */
 export function asShownInJson(text) {
   return sanitize(JSON.stringify(text), 100_000).slice(1, -1);
 }
 
-// What the document consists of besides text: hostile text must not add to it.
-export function elementsOf(page) {
+/**
+ * Counts the elements that an injection could add, and the payloads that executed (`harmed`).
+ * Showing hostile text must not change the result.
+ */
+export function countElements(page) {
   return page.evaluate(() => {
     const count = (selector) => document.querySelectorAll(selector).length;
     return {
       scripts: count("script"),
-      strangers: count("img, iframe, a, math, animate, base, style, object"),
+      injected: count("img, iframe, a, math, animate, base, style, object"),
       links: count("link:not([rel=modulepreload])"), open: count("dialog[open]"),
       metas: count("meta"), empties: count("vizor-empty"), harmed: globalThis.__harmed ?? 0,
     };

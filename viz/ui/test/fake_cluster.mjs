@@ -1,11 +1,15 @@
-// A cluster's life, made up: elections, writes, heartbeats, a crash. Deterministic, so that
-// pictures of it can be compared.
+// Generates the events of an imaginary cluster: elections, writes, heartbeats and crashes. The
+// output is deterministic, so that screenshots can be compared.
 
 import { emptyState } from "./fake_vizor.mjs";
 
 const START_US = 1_763_880_001_000_000;
 
-export class Story {
+/**
+ * Each method buffers the events of one action and updates `state`. Pass the result of drain() to
+ * FakeVizor.push() to show them.
+ */
+export class FakeCluster {
   constructor(names, at = START_US) {
     this.at = at;
     this.term = 0;
@@ -15,24 +19,25 @@ export class Story {
     this.leader = null;
     this.seq = new Map(names.map((name) => [name, 0]));
     this.state = emptyState();
-    this.out = [];
+    this.pending = [];
     for (const name of names) {
       this.state.nodes[name] = { role: "follower", term: 0, commit: 0, applied: 0, last: 0,
         leader: null, vote: null, alive: "up", inc: 1, inferred: false, last_seen: at };
       this.event(name, "node.start", "node", "starts: version 0.1.0, nothing on disk",
         { version: "0.1.0", pid: 4000 + this.seq.get(name), raft: "127.0.0.1:12000" });
     }
-    this.say();
+    this.updateHealth();
   }
 
+  /** Buffers one event and returns its ID. `d` is its payload; `more` overrides other fields. */
   event(node, type, mod, text, d = {}, more = {}) {
     this.at += 137 + ((this.at * 7) % 900);
     const seq = (this.seq.get(node) ?? 0) + 1;
     this.seq.set(node, seq);
-    const known = this.names.includes(node) ? this.state.nodes[node] : undefined;
-    if (known) known.last_seen = this.at;
-    this.out.push({ v: 1, at: this.at, node, inc: 1, seq, hlc: [this.at, 0], wall: this.at, type,
-      term: known?.term ?? this.term, mod,
+    const nodeState = this.names.includes(node) ? this.state.nodes[node] : undefined;
+    if (nodeState) nodeState.last_seen = this.at;
+    this.pending.push({ v: 1, at: this.at, node, inc: 1, seq, hlc: [this.at, 0], wall: this.at,
+      type, term: nodeState?.term ?? this.term, mod,
       loc: `raft_${type.split(".")[0]}.cpp:${40 + (seq % 300)}`,
       lvl: "info", text, d, ...more });
     return `${node}/1/${seq}`;
@@ -46,18 +51,19 @@ export class Story {
     return this.alive().filter((name) => name !== node);
   }
 
+  /** Makes `node` win an election in the next term and commit a no-op entry. */
   elect(node) {
     this.term += 1;
     const { term } = this;
     const state = this.state.nodes;
-    this.event(node, "timer.fire", "raft", "has heard no leader for 312 ms: asks for votes",
+    this.event(node, "timer.fire", "raft", "no heartbeat for 312 ms: starts an election",
       { timer: "election", waited_us: 312_004 });
     state[node] = { ...state[node], role: "candidate", term };
-    this.event(node, "role.change", "raft", `asks for votes in term ${term}`,
+    this.event(node, "role.change", "raft", `requests votes in term ${term}`,
       { from: "follower", to: "candidate", why: "election-timeout", votes: [node] });
     for (const peer of this.others(node)) {
       this.message += 1;
-      this.event(node, "msg.send", "raft", `asks ${peer} for its vote in term ${term}`,
+      this.event(node, "msg.send", "raft", `requests the vote of ${peer} in term ${term}`,
         { id: `${node}.1.${this.message}`, to: peer, kind: "RequestVote", last: this.index });
       state[peer] = { ...state[peer], role: "follower", term, vote: node };
       this.event(peer, "vote", "raft", `grants its vote to ${node} in term ${term}`,
@@ -69,25 +75,26 @@ export class Story {
     this.event(node, "role.change", "raft", `leads term ${term} with ${this.alive().length} votes`,
       { from: "candidate", to: "leader", why: "quorum", votes: this.alive(), last: this.index });
     this.write(null, null);
-    this.say();
+    this.updateHealth();
   }
 
+  /** Replicates, commits and applies a put on all live nodes, or a no-op if `key` is null. */
   write(key, value) {
     const { leader, term } = this;
     this.index += 1;
     const index = this.index;
     const op = key === null ? "noop" : "put";
-    const what = key === null ? "an empty entry" : `put ${key}`;
+    const description = key === null ? "an empty entry" : `put ${key}`;
     if (key !== null) {
-      this.event(leader, "client.req", "http", `a client asks to put ${key}`,
+      this.event(leader, "client.req", "http", `receives a request to put ${key}`,
         { op: `op${index}`, kind: "put", key, val: value, vlen: value.length });
     }
     const h = "0769c18f1dad40aa";
     const entry = { i: index, t: term, h, op, key: key ?? "", val: value ?? "" };
-    this.event(leader, "log.append", "raft", `appends entry ${index}: ${what}`,
+    this.event(leader, "log.append", "raft", `appends entry ${index}: ${description}`,
       { first: index, prev: "0eda12d122d634", entries: [entry], src: "propose" });
     for (const name of this.others(leader)) {
-      this.event(name, "log.append", "raft", `appends entry ${index}: ${what}`,
+      this.event(name, "log.append", "raft", `appends entry ${index}: ${description}`,
         { first: index, prev: "0eda12d122d634", entries: [entry], src: "leader" });
       this.event(name, "log.persist", "store", `entries up to ${index} are durable (94 µs)`,
         { last: index, us: 94, bytes: 120 });
@@ -100,10 +107,11 @@ export class Story {
       Object.assign(this.state.nodes[name], { commit: index, applied: index, last: index });
     }
     this.state.commit = index;
-    this.say();
+    this.updateHealth();
   }
 
-  beat() {
+  /** Sends one round of heartbeats and their replies. */
+  heartbeat() {
     const { leader } = this;
     for (const peer of this.others(leader)) {
       this.message += 1;
@@ -112,22 +120,23 @@ export class Story {
         { id, to: peer, kind: "AppendEntries", n: 0, hb: true });
       const cause = this.event(peer, "msg.recv", "raft", `receives a heartbeat from ${leader}`,
         { id, from: leader, kind: "AppendEntries", n: 0, hb: true, verdict: "ok" });
-      const answer = `${peer}.1.${this.message}`;
-      this.event(peer, "msg.send", "raft", `answers ${leader}: its log matches up to ${this.index}`,
-        { id: answer, to: leader, kind: "AppendEntriesReply", ok: true }, { cause });
-      this.event(leader, "msg.recv", "raft", `receives ${peer}'s answer`,
-        { id: answer, from: peer, kind: "AppendEntriesReply", ok: true, verdict: "ok" });
+      const replyId = `${peer}.1.${this.message}`;
+      this.event(peer, "msg.send", "raft",
+        `replies to ${leader}: its log matches up to ${this.index}`,
+        { id: replyId, to: leader, kind: "AppendEntriesReply", ok: true }, { cause });
+      this.event(leader, "msg.recv", "raft", `receives ${peer}'s reply`,
+        { id: replyId, from: peer, kind: "AppendEntriesReply", ok: true, verdict: "ok" });
     }
   }
 
   stop(node) {
     this.state.nodes[node].alive = "stopped";
     if (this.leader === node) this.leader = null;
-    this.say();
+    this.updateHealth();
   }
 
-  // Says in one sentence how the cluster is, as vizor does.
-  say() {
+  /** Recomputes the health summary, leader and term in `state`, as vizor does. */
+  updateHealth() {
     const up = this.alive().length;
     const parts = [this.leader ? `${this.leader} leads term ${this.term}` : "no leader",
       `${up} of ${this.names.length} up`, `${this.index} committed`];
@@ -138,10 +147,10 @@ export class Story {
     this.state.term = this.term;
   }
 
-  // What happened since the last call, and a copy of the state.
-  take() {
-    const events = this.out;
-    this.out = [];
+  /** Returns [the events since the last call, a copy of the state]. */
+  drain() {
+    const events = this.pending;
+    this.pending = [];
     return [events, structuredClone(this.state)];
   }
 }
