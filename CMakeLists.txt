@@ -31,6 +31,7 @@ include(cmake/ui.cmake)
 
 add_executable(graftd cmd/main.cpp)
 target_link_libraries(graftd PRIVATE graftd_settings graftd_cmd)
+target_compile_options(graftd PRIVATE ${graftd_cold_options})
 target_link_options(graftd PRIVATE -Wl,--as-needed)
 if(NOT GRAFTD_SANITIZE)
   target_link_options(graftd PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections)

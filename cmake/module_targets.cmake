@@ -12,7 +12,7 @@ endif()
 
 # These modules parse command lines and print results, and are compiled with -O1. -O2 would take 50%
 # longer to compile and give no noticeable speedup.
-set(graftd_cold cmd cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client cmd/migrate cmd/modelcheck
+set(graftd_cold cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client cmd/migrate cmd/modelcheck
                 cmd/help cmd/lessons cmd/vizor)
 set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -69,6 +69,7 @@ function(graftd_library name directory)
     graftd_precompile(${name} ${headers})
   else()
     add_library(${name} INTERFACE)
+    target_link_libraries(${name} INTERFACE ${ARGN})
   endif()
   set_property(GLOBAL APPEND PROPERTY graftd_modules_${top} ${name})
 endfunction()

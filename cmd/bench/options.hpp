@@ -2,13 +2,12 @@
 
 #include "core/types.hpp"
 
-#include <CLI/App.hpp>
-
 #include <cstddef>
 #include <cstdint>
-#include <string>
 
 namespace graftd {
+
+class CliCommand;
 
 enum class KeyChoice : std::uint8_t {
   uniform,
@@ -41,26 +40,10 @@ struct BenchOptions {
   std::uint64_t seed = 1;
 };
 
-// The flags as they were typed; `declare` adds them to a command line.
-struct BenchWords {
-  std::uint64_t connections = 16;
-  std::uint64_t rate = 0;
-  std::string length = "10s";
-  std::string warm_up = "1s";
-  std::uint64_t count = 0;
-  std::uint64_t keys = 10'000;
-  std::string choice = "uniform";
-  std::uint64_t value_bytes = 100;
-  std::uint64_t reads_percent = 0;
-  bool sessions = false;
-  bool keep = false;
-  std::string api = "graftd";
-  std::uint64_t seed = 1;
+// Declares the flags of `client bench` on `command`.
+void declare_bench_flags(CliCommand& command, BenchOptions& options);
 
-  void declare(CLI::App& app);
-};
-
-// Throws BadUsage.
-BenchOptions read_bench_options(const BenchWords& words);
+// Declares only -duration, which `client check` also has.
+void declare_duration_flag(CliCommand& command, BenchOptions& options);
 
 }  // namespace graftd

@@ -1,5 +1,5 @@
 #include "cmd/cert/cert_directory.hpp"
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/subcommands.hpp"
 
@@ -10,7 +10,6 @@
 #include <cctype>
 #include <charconv>
 #include <iostream>
-#include <map>
 #include <set>
 #include <sstream>
 
@@ -29,55 +28,18 @@ struct Wish {
   std::string command;
   std::string directory;
   Words operands{};
-  std::map<std::string, Words> flags{};
-
-  Words all(const std::string& flag) const {
-    return flags.contains(flag) ? flags.at(flag) : Words();
-  }
+  Words clients{};
+  Words servers{};
+  std::optional<std::string> authority{};
+  int days = days_default;
+  bool json = false;
 };
 
-// Nothing is taken from the environment: it should not decide who gets a certificate.
-Normalised read_line(const Manual& manual, const Words& arguments) {
-  std::vector<Flag> flags = {{.name = "json", .takes_value = false}};
-  for (const Manual& command : manual.commands) {
-    for (const FlagText& flag : command.flags) {
-      flags.push_back(
-          {.name = flag.name, .repeatable = flag.name == "client" || flag.name == "server"});
-    }
-  }
-  return normalise(flags, arguments, [](const std::string&) { return std::nullopt; });
-}
-
-Wish wish_of(const Manual& manual, const Normalised& line) {
-  const Words& words = line.positionals;
-  const Manual* command = words.empty() ? nullptr : find_command(manual, words[0]);
-  if (command == nullptr) {
-    throw BadUsage("expected a command: new, show or renew");
-  }
-  if (words.size() < 2 || words[1].empty() || (command->name == "show" && words.size() > 2) ||
-      (command->name == "new" && words[1].find('=') != std::string::npos)) {
-    throw BadUsage(command->name + " expects " + command->operands);
-  }
-  Wish wish{.command = command->name,
-            .directory = words[1],
-            .operands = {words.begin() + 2, words.end()}};
-  for (std::size_t i = 0; i < line.flags.size(); ++i) {
-    const std::string name = line.flags[i].substr(2);
-    if (name != "json" && std::ranges::count(command->flags, name, &FlagText::name) == 0) {
-      throw BadUsage("-" + name + " does not apply to " + command->name);
-    }
-    wish.flags[name].push_back(name == "json" ? "" : line.flags.at(++i));
-  }
-  return wish;
-}
-
-int days_of(const Wish& wish) {
-  int days = days_default;
-  for (const std::string& text : wish.all("days")) {
-    const auto read = std::from_chars(text.data(), text.data() + text.size(), days);
-    if (read.ec != std::errc() || *read.ptr != '\0' || days < 1 || days > days_max) {
-      throw BadUsage("-days: \"" + text + "\" is not a whole number from 1 to 3650");
-    }
+int parse_days(const std::string& flag, const std::string& text) {
+  int days = 0;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), days);
+  if (read.ec != std::errc() || *read.ptr != '\0' || days < 1 || days > days_max) {
+    throw BadUsage(flag + ": \"" + text + "\" is not a whole number from 1 to 3650");
   }
   return days;
 }
@@ -123,10 +85,10 @@ std::vector<Holder> holders_of(const Wish& wish) {
   for (const std::string& word : wish.operands) {
     holders.push_back(server_of(word, Holder::Kind::member));
   }
-  for (const std::string& word : wish.all("server")) {
+  for (const std::string& word : wish.servers) {
     holders.push_back(server_of(word, Holder::Kind::server));
   }
-  for (const std::string& name : wish.all("client")) {
+  for (const std::string& name : wish.clients) {
     check_name(name);
     holders.push_back({.name = name});
   }
@@ -145,7 +107,7 @@ std::vector<Holder> holders_of(const Wish& wish) {
 
 // These return what is to be done next.
 std::string change_authority(const Wish& wish, const CertificateFolders& folders) {
-  const std::string step = wish.all("authority").front();
+  const std::string& step = *wish.authority;
   const std::string copy =
       "Copy all directories to their machines. Once every node has logged that it reloaded them";
   const std::string again = ":\n  graftd cert renew " + wish.directory + " -authority ";
@@ -157,7 +119,7 @@ std::string change_authority(const Wish& wish, const CertificateFolders& folders
     return copy + again + "switch\n";
   }
   if (step == "switch") {
-    folders.switch_authority(days_of(wish));
+    folders.switch_authority(wish.days);
     return copy + again + "retire\n";
   }
   if (step != "retire") {
@@ -174,18 +136,18 @@ std::string carry_out(const Wish& wish, const CertificateFolders& folders) {
   if (wish.command == "new") {
     const std::vector<Holder> holders = holders_of(wish);
     const std::filesystem::path top = wish.directory;
-    folders.add(holders, days_of(wish));
+    folders.add(holders, wish.days);
     return "Give each node or client only its own directory: -certs " +
            (top / holders.front().name).string() +
            ". Clients that use a token need only the CA certificate, in " +
            (top / folder_of_anybody).string() + ".\nKeep " + (top / "ca.key").string() +
            " off the nodes: it can be used to impersonate any member or user.\n";
   }
-  if (wish.flags.contains("authority")) {
+  if (wish.authority) {
     return change_authority(wish, folders);
   }
   std::ranges::for_each(wish.operands, check_name);
-  folders.renew(wish.operands, days_of(wish));
+  folders.renew(wish.operands, wish.days);
   return "Copy the directories to their machines; running processes reload them within a second.\n";
 }
 
@@ -223,73 +185,84 @@ bool warn_of_ends(const std::vector<CertificateFacts>& all) {
   return has_warned;
 }
 
-}  // namespace
-
-int cert_main(std::vector<std::string> arguments) {
-  const Manual manual = cert_manual();
-  const Normalised line = read_line(manual, arguments);
-  if (line.help) {
-    std::cout << help_text(manual, line.positionals);
-    return 0;
+int run_cert(Wish wish, const Invocation& call) {
+  const Words& words = call.operands;
+  wish.command = call.command.get_name();
+  if (words.empty() || words[0].empty() || (wish.command == "show" && words.size() > 1) ||
+      (wish.command == "new" && words[0].find('=') != std::string::npos)) {
+    throw BadUsage(wish.command + " expects " + call.command.spec().operands);
   }
-  const Wish wish = wish_of(manual, line);
+  wish.directory = words[0];
+  wish.operands.assign(words.begin() + 1, words.end());
   const CertificateFolders folders(wish.directory);
   const std::string next = carry_out(wish, folders);
   const std::vector<CertificateFacts> all = folders.list();
-  const bool as_json = wish.flags.contains("json");
-  print(all, as_json);
-  std::cout << (as_json ? "" : next);
+  print(all, wish.json);
+  std::cout << (wish.json ? "" : next);
   return warn_of_ends(all) && wish.command == "show" ? 1 : 0;
 }
 
-Manual cert_manual() {
-  const FlagText days{
-      .name = "days", .value = "N", .what = "validity period in days (default 365)"};
+}  // namespace
+
+void add_cert_command(CliCommand& graftd) {
   const std::string example =
       "graftd cert new certs node0=10.0.0.1,node0.example node1=10.0.0.2 -client admin";
-  return {
-      .name = "cert",
-      .operands = "COMMAND DIR ...",
-      .summary = "create and renew TLS certificates for -certs",
-      .flags = {{.name = "json", .what = "print the certificates as JSON, one object per line"}},
-      .examples = example + "\ngraftd node -id node0 -certs certs/node0 ~/node0",
-      .commands = {
-          {.name = "new",
-           .operands = "DIR [ID=HOST,...]...",
-           .summary = "create a certificate directory for each node and client",
-           .text = "Also creates a certificate authority (CA), unless DIR has one. List as HOST "
-                   "every name and IP address that clients use to reach the node; its ID and the "
-                   "loopback addresses are always included. DIR/anybody is for clients that "
-                   "authenticate with a token.",
-           .flags = {{.name = "client",
-                      .value = "NAME",
-                      .what = "create a client certificate for this user (repeatable)"},
-                     {.name = "server",
-                      .value = "NAME=HOST,...",
-                      .what = "create a certificate for a server that is not a member, such as "
-                              "vizor (repeatable)"},
-                     days},
-           .changes = true,
-           .examples = example},
-          {.name = "show",
-           .operands = "DIR",
-           .summary = "list the certificates and their expiry dates",
-           .text = "DIR can also be the directory of one node or client. The exit code is 1 if a "
-                   "certificate expires within 30 days.",
-           .examples = "graftd cert show certs"},
-          {.name = "renew",
-           .operands = "DIR [NAME]...",
-           .summary = "issue new keys and certificates for the given names, or for all",
-           .text = "The old certificates stay valid until they expire or their CA is retired. "
-                   "Rotating the CA of a running cluster takes three steps (-authority); each must "
-                   "reach all nodes and clients before the next.",
-           .flags = {{.name = "authority",
-                      .value = "trust|switch|retire",
-                      .what = "CA rotation step: trust (add a new CA), switch (issue certificates "
-                              "from it) or retire (remove the old CA)"},
-                     days},
-           .changes = true,
-           .examples = "graftd cert renew certs\ngraftd cert renew certs -authority trust"}}};
+  // The flags have no variables, because the environment must not decide who gets a certificate.
+  CliCommand& cert = graftd.add_command(
+      {.name = "cert",
+       .operands = "COMMAND DIR ...",
+       .summary = "create and renew TLS certificates for -certs",
+       .examples = example + "\ngraftd node -id node0 -certs certs/node0 ~/node0",
+       .variable_prefix = ""});
+  Wish& wish = cert.make_state<Wish>();
+  cert.require_subcommand(1);
+  cert.set_action([&wish](const Invocation& call) { return run_cert(wish, call); });
+  cert.flag("json", wish.json, "print the certificates as JSON, one object per line");
+
+  CliCommand& create = cert.add_command(
+      {.name = "new",
+       .operands = "DIR [ID=HOST,...]...",
+       .summary = "create a certificate directory for each node and client",
+       .text = "Also creates a certificate authority (CA), unless DIR has one. List as HOST "
+               "every name and IP address that clients use to reach the node; its ID and the "
+               "loopback addresses are always included. DIR/anybody is for clients that "
+               "authenticate with a token.",
+       .examples = example});
+  create.option("client", wish.clients, "create a client certificate for this user (repeatable)")
+      ->type_name("NAME");
+  create
+      .option("server",
+              wish.servers,
+              "create a certificate for a server that is not a member, such as vizor (repeatable)")
+      ->type_name("NAME=HOST,...");
+
+  cert.add_command(
+      {.name = "show",
+       .operands = "DIR",
+       .summary = "list the certificates and their expiry dates",
+       .text = "DIR can also be the directory of one node or client. The exit code is 1 if a "
+               "certificate expires within 30 days.",
+       .examples = "graftd cert show certs"});
+
+  CliCommand& renew = cert.add_command(
+      {.name = "renew",
+       .operands = "DIR [NAME]...",
+       .summary = "issue new keys and certificates for the given names, or for all",
+       .text = "The old certificates stay valid until they expire or their CA is retired. "
+               "Rotating the CA of a running cluster takes three steps (-authority); each must "
+               "reach all nodes and clients before the next.",
+       .examples = "graftd cert renew certs\ngraftd cert renew certs -authority trust"});
+  renew
+      .option("authority",
+              wish.authority,
+              "CA rotation step: trust (add a new CA), switch (issue certificates "
+              "from it) or retire (remove the old CA)",
+              [](const std::string&, const std::string& step) { return step; })
+      ->type_name("trust|switch|retire");
+  for (CliCommand* command : {&create, &renew}) {
+    command->option("days", wish.days, "validity period in days (default 365)", parse_days)
+        ->type_name("N");
+  }
 }
 
 }  // namespace graftd

@@ -9,6 +9,7 @@
 #include "cmd/chaos/signals.hpp"
 #include "cmd/chaos/status.hpp"
 #include "cmd/chaos/system_host.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
@@ -48,6 +49,18 @@ Exit carry_out(const ChaosOptions& options, Host& host, const Voice& voice) {
   return options.verb == "gc" ? injector.collect() : injector.apply(local_wish(options, host));
 }
 
+int run_with_host(const ChaosOptions& options, const Invocation& call, Host& host) {
+  use_credentials({.certificates = client_certificates(options.credentials.certs, "graftd chaos"),
+                   .token = token_of(options.credentials, call.environment("GRAFTD_TOKEN"))});
+  const Voice voice{.out = call.streams.out, .err = call.streams.err, .json = options.json};
+  try {
+    return static_cast<int>(carry_out(options, host, voice));
+  } catch (const ChaosError& error) {
+    call.streams.err << "graftd chaos: " << error.what() << "\n";
+    return static_cast<int>(error.exit());
+  }
+}
+
 }  // namespace
 
 HttpReply call_http(const HttpAsk& ask) {
@@ -69,33 +82,29 @@ HttpReply call_http(const HttpAsk& ask) {
   return {.status = answer->status, .body = answer->body, .of_node = is_of_node(*answer)};
 }
 
-int run_chaos(const std::vector<std::string>& arguments,
+int run_chaos(std::vector<std::string> arguments,
               const Environment& environment,
               Host& host,
               std::ostream& out,
               std::ostream& err) {
-  const auto parsed = parse_chaos(arguments, environment);
-  if (const auto* help = std::get_if<HelpText>(&parsed)) {
-    out << help->text;
-    return static_cast<int>(Exit::done);
-  }
-  const ChaosOptions& options = std::get<ChaosOptions>(parsed);
-  use_credentials({.certificates = client_certificates(options.credentials.certs, "graftd chaos"),
-                   .token = token_of(options.credentials, environment("GRAFTD_TOKEN"))});
-  const Voice voice{.out = out, .err = err, .json = options.json};
-  try {
-    return static_cast<int>(carry_out(options, host, voice));
-  } catch (const ChaosError& error) {
-    err << "graftd chaos: " << error.what() << "\n";
-    return static_cast<int>(error.exit());
-  }
+  const auto handler = [&host](const ChaosOptions& options, const Invocation& call) {
+    return run_with_host(options, call, host);
+  };
+  arguments.insert(arguments.begin(), "chaos");
+  return run_command([&](CliCommand& graftd) { declare_chaos(graftd, handler); },
+                     arguments,
+                     environment,
+                     {.in = std::cin, .out = out, .err = err});
 }
 
 }  // namespace chaos
 
-int chaos_main(std::vector<std::string> arguments) {
-  chaos::SystemHost host(chaos::call_http, true);
-  return chaos::run_chaos(arguments, process_environment, host, std::cout, std::cerr);
+CliCommand& add_chaos_command(CliCommand& graftd) {
+  return chaos::declare_chaos(graftd,
+                              [](const chaos::ChaosOptions& options, const Invocation& call) {
+                                chaos::SystemHost host(chaos::call_http, true);
+                                return chaos::run_with_host(options, call, host);
+                              });
 }
 
 }  // namespace graftd

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/chaos/host.hpp"
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/environment.hpp"
 
 #include <ostream>
 #include <string>
@@ -14,7 +14,7 @@ HttpReply call_http(const HttpAsk& ask);
 
 // `graftd chaos` with everything of the outside world as an argument; returns the exit code and
 // throws BadUsage.
-int run_chaos(const std::vector<std::string>& arguments,
+int run_chaos(std::vector<std::string> arguments,
               const Environment& environment,
               Host& host,
               std::ostream& out,

@@ -1,6 +1,6 @@
 #include "cmd/chaos/host.hpp"
 
-#include "cmd/quoting.hpp"
+#include "cmd/cli/quoting.hpp"
 
 namespace graftd::chaos {
 

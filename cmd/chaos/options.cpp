@@ -1,9 +1,6 @@
 #include "cmd/chaos/options.hpp"
 
-#include "cmd/cli/arguments.hpp"
-#include "cmd/subcommands.hpp"
-
-#include <CLI/CLI.hpp>
+#include "cmd/cli/command.hpp"
 
 #include <algorithm>
 #include <array>
@@ -133,53 +130,33 @@ const std::vector<Verb>& verbs() {
   return all;
 }
 
-const Verb* find_verb(const std::string& name) {
-  const std::string wanted = name == "heal" ? "clear" : name;
-  const auto found = std::ranges::find(verbs(), wanted, &Verb::name);
-  return found == verbs().end() ? nullptr : &*found;
-}
-
-std::string names_of_verbs() {
-  std::string names;
-  for (const Verb& verb : verbs()) {
-    names += (names.empty() ? "" : ", ") + std::string(verb.name);
-  }
-  return names;
-}
-
 // Declares the flags among `names`.
 class Declarer {
  public:
-  Declarer(CLI::App& app, const Names& names) : app_(app), names_(names) {}
+  Declarer(CliCommand& command, const Names& names) : command_(command), names_(names) {}
 
   template <class T>
   void value(const std::string& name, T& target, const std::string& what) {
     if (names_.contains(name)) {
-      app_.add_option("--" + name, target, what);
-    }
-  }
-
-  void list(const std::string& name, std::vector<std::string>& target, const std::string& what) {
-    if (names_.contains(name)) {
-      app_.add_option("--" + name, target, what)->take_all()->allow_extra_args(false);
+      command_.option(name, target, what);
     }
   }
 
   void toggle(const std::string& name, bool& target, const std::string& what) {
     if (names_.contains(name)) {
-      app_.add_flag("--" + name, target, what);
+      command_.flag(name, target, what);
     }
   }
 
  private:
-  CLI::App& app_;
+  CliCommand& command_;
   const Names& names_;
 };
 
 void declare_where(Declarer& declare, ChaosOptions& options) {
   declare.value("dev", options.device, "network device (default: route to the peer, or eth0)");
-  declare.list("to", options.to, "destination name, address or network; repeatable");
-  declare.list("from", options.from, "source peer, or \"any\" for all sources");
+  declare.value("to", options.to, "destination name, address or network; repeatable");
+  declare.value("from", options.from, "source peer, or \"any\" for all sources");
   declare.value("port", options.port, "affect only this TCP port (source or destination)");
   declare.toggle("raft", options.raft, "affect only the Raft port, 12000");
   declare.value("on",
@@ -219,7 +196,7 @@ void declare_how(Declarer& declare, ChaosOptions& options) {
       "force",
       options.force,
       "replace an existing qdisc, and allow faults on the loopback or default-route device");
-  declare.toggle("json", options.json, "print one JSON object per line");
+  declare.toggle("json", options.json, "print one JSON object per line (same as -o json)");
   declare.toggle("all", options.all, "remove all graftd faults (the default without an ID)");
   declare.value("vizor", options.vizor, "report the fault to vizor, e.g. http://vizor:8090");
   declare.value("certs", options.credentials.certs, certs_help);
@@ -228,98 +205,48 @@ void declare_how(Declarer& declare, ChaosOptions& options) {
   declare.value("records", options.records, "fault record directory (default /run/graftd-chaos)");
 }
 
-void declare_flags(CLI::App& app, const Names& names, ChaosOptions& options) {
-  Declarer declare(app, names);
+void declare_flags(CliCommand& command, const Names& names, ChaosOptions& options) {
+  Declarer declare(command, names);
   declare_where(declare, options);
   declare_what(declare, options);
   declare_how(declare, options);
 }
 
-Names all_flags() {
-  Names names;
-  for (const Verb& verb : verbs()) {
-    names = with(std::move(names), verb.flags);
-  }
-  return names;
-}
-
-void refuse_misfits(const CLI::App& app, const Verb& verb) {
-  for (const CLI::Option* option : app.get_options()) {
-    for (const std::string& name : option->get_lnames()) {
-      if (option->count() > 0 && !verb.flags.contains(name)) {
-        throw BadUsage("-" + name + " does not apply to " + std::string(verb.name) +
-                       "; see: graftd chaos " + std::string(verb.name) + " -help");
-      }
-    }
-  }
-}
-
 }  // namespace
 
-std::variant<ChaosOptions, HelpText> parse_chaos(const std::vector<std::string>& arguments,
-                                                 const Environment& environment) {
-  // Flags may stand before the verb, so it is found with all of them known.
-  ChaosOptions scratch;
-  CLI::App every;
-  declare_flags(every, all_flags(), scratch);
-  const Parsed first = parse(every, arguments, [](const std::string&) { return std::nullopt; });
-  if (first.positionals.empty()) {
-    if (first.help || arguments.empty()) {
-      return HelpText{help_text(chaos_manual())};
-    }
-    throw BadUsage("missing command; expected one of: " + names_of_verbs());
-  }
-  const Verb* verb = find_verb(first.positionals.front());
-  if (verb == nullptr) {
-    throw BadUsage("unknown command \"" + first.positionals.front() +
-                   "\"; expected one of: " + names_of_verbs());
-  }
-  refuse_misfits(every, *verb);
-  if (first.help) {
-    return HelpText{help_text(chaos_manual(), {std::string(verb->name)})};
-  }
-  ChaosOptions options;
-  CLI::App app;
-  declare_flags(app, verb->flags, options);
-  const Parsed parsed = parse(app, arguments, [&](const std::string& name) {
-    constexpr std::string_view prefix = "GRAFTD_";
-    const auto own = environment("GRAFTD_CHAOS_" + name.substr(prefix.size()));
-    const bool is_shared = name == "GRAFTD_CERTS" || name == "GRAFTD_TOKEN_FILE";
-    return own || !is_shared ? own : environment(name);
+CliCommand& declare_chaos(CliCommand& graftd, OptionsHandler<ChaosOptions> handler) {
+  CliCommand& chaos = graftd.add_command(
+      {.name = "chaos",
+       .operands = "COMMAND ...",
+       .summary = "inject and remove faults",
+       .notes =
+           {{"Environment",
+             "Every flag can also be set in the environment, for example -dev as GRAFTD_CHAOS_DEV. "
+             "GRAFTD_CERTS, GRAFTD_TOKEN and GRAFTD_TOKEN_FILE work as for the client."}},
+       .examples = "graftd chaos delay 10000ms -dev eth0",
+       .variable_prefix = "GRAFTD_CHAOS_",
+       .shared_flags = {"certs", "token", "token-file"},
+       .defaults_to_help = true});
+  ChaosOptions& options = chaos.make_state<ChaosOptions>();
+  chaos.require_subcommand(1);
+  chaos.set_action([&options, handler = std::move(handler)](const Invocation& call) {
+    require_certs_for("-on", options.on, options.credentials.certs);
+    require_certs_for("-vizor", options.vizor, options.credentials.certs);
+    options.verb = call.command.get_name();
+    options.words = call.operands;
+    return handler(options, call);
   });
-  require_certs_for("-on", options.on, options.credentials.certs);
-  require_certs_for("-vizor", options.vizor, options.credentials.certs);
-  options.verb = verb->name;
-  options.words.assign(parsed.positionals.begin() + 1, parsed.positionals.end());
-  return options;
+  for (const Verb& verb : verbs()) {
+    CommandSpec spec{.name = std::string(verb.name),
+                     .operands = std::string(verb.words),
+                     .summary = std::string(verb.what),
+                     .examples = std::string(verb.example)};
+    if (verb.name == "clear") {
+      spec.hidden_aliases = {"heal"};
+    }
+    declare_flags(chaos.add_command(std::move(spec)), verb.flags, options);
+  }
+  return chaos;
 }
 
 }  // namespace graftd::chaos
-
-namespace graftd {
-
-Manual chaos_manual() {
-  Manual manual{
-      .name = "chaos",
-      .operands = "COMMAND ...",
-      .summary = "inject and remove faults",
-      .notes =
-          {{"Environment",
-            "Every flag can also be set in the environment, for example -dev as GRAFTD_CHAOS_DEV. "
-            "GRAFTD_CERTS, GRAFTD_TOKEN and GRAFTD_TOKEN_FILE work as for the client."}},
-      .examples = "graftd chaos delay 10000ms -dev eth0"};
-  for (const chaos::Verb& verb : chaos::verbs()) {
-    chaos::ChaosOptions options;
-    CLI::App app;
-    chaos::declare_flags(app, verb.flags, options);
-    manual.commands.push_back({.name = std::string(verb.name),
-                               .operands = std::string(verb.words),
-                               .summary = std::string(verb.what),
-                               .flags = flag_texts(app),
-                               .changes = verb.flags.contains("for") || verb.name == "kill",
-                               .examples = std::string(verb.example)});
-  }
-  return manual;
-}
-
-}  // namespace graftd

@@ -1,12 +1,11 @@
 #pragma once
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command_spec.hpp"
 #include "cmd/cli/credentials.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 namespace graftd::chaos {
@@ -48,14 +47,8 @@ struct ChaosOptions {
   CredentialWords credentials{};
 };
 
-// Asked for: print it and do nothing.
-struct HelpText {
-  std::string text;
-};
-
-// Throws BadUsage. A flag that is not given is taken from GRAFTD_CHAOS_<FLAG>: GRAFTD_ID and its
-// like belong to the node in the same container.
-std::variant<ChaosOptions, HelpText> parse_chaos(const std::vector<std::string>& arguments,
-                                                 const Environment& environment);
+// Adds `chaos` and its subcommands, which all run `handler`, to the command tree. Their variables
+// are GRAFTD_CHAOS_<FLAG>, because GRAFTD_ID and the like belong to the node in the same container.
+CliCommand& declare_chaos(CliCommand& graftd, OptionsHandler<ChaosOptions> handler);
 
 }  // namespace graftd::chaos

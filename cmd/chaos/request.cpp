@@ -1,8 +1,8 @@
 #include "cmd/chaos/request.hpp"
 
 #include "cmd/chaos/host.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <boost/json.hpp>
 

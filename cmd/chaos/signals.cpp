@@ -1,7 +1,7 @@
 #include "cmd/chaos/signals.hpp"
 
 #include "cmd/chaos/host.hpp"
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 
 #include <algorithm>
 #include <signal.h>

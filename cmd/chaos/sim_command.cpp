@@ -1,11 +1,9 @@
 // `graftd chaos sim`: runs the simulator once and writes the events of the run to a file.
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command.hpp"
 #include "cmd/sim/output/run_file.hpp"
 #include "cmd/sim/simulation.hpp"
 #include "cmd/subcommands.hpp"
-
-#include <CLI/CLI.hpp>
 
 #include <cerrno>
 #include <chrono>
@@ -23,14 +21,15 @@ struct Words {
   std::string events;
 };
 
-void declare(CLI::App& app, Words& words) {
+void declare(CliCommand& command, Words& words) {
   constexpr std::int64_t seconds_max = 600;
-  app.set_help_flag();
-  app.add_option("--seed", words.seed, "random seed (default 1)");
-  app.add_option(
-         "--seconds", words.seconds, "seconds of simulated fault injection, 1 to 600 (default 20)")
-      ->check(CLI::Range(std::int64_t{1}, seconds_max));
-  app.add_option("--events", words.events, "write events to FILE")->type_name("FILE");
+  command.option("seed", words.seed, "random seed (default 1)");
+  command.option("seconds",
+                 words.seconds,
+                 "seconds of simulated fault injection, 1 to 600 (default 20)",
+                 1,
+                 seconds_max);
+  command.option("events", words.events, "write events to FILE")->type_name("FILE");
 }
 
 std::ofstream open_events(const std::string& file) {
@@ -79,38 +78,25 @@ int play(const Words& words) {
 
 }  // namespace
 
-Manual chaos_sim_manual() {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  return {.name = "sim",
-          .summary = "simulate a cluster with faults, deterministically",
-          .text =
-              "The same -seed and -seconds produce the same run. -events writes the events in "
-              "chronological order. Check them with `graftd vizor check FILE` or view them with "
-              "`graftd vizor replay FILE`.",
-          .flags = flag_texts(app),
-          .of_its_own = true,
-          .examples =
-              "graftd chaos sim -seed 7 -events run.ndjson\n"
-              "graftd vizor replay run.ndjson"};
-}
-
-int chaos_sim_main(std::vector<std::string> arguments) {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  const Parsed parsed = parse(app, arguments);
-  if (parsed.help) {
-    const Manual chaos{.name = "chaos", .summary = {}, .commands = {chaos_sim_manual()}};
-    std::cout << help_text(chaos, {"sim"});
-    return 0;
-  }
-  if (!parsed.positionals.empty()) {
-    throw BadUsage("unexpected argument \"" + parsed.positionals.front() +
-                   "\"; chaos sim takes flags only");
-  }
-  return play(words);
+void add_sim_command(CliCommand& chaos) {
+  CliCommand& command = chaos.add_command(
+      {.name = "sim",
+       .summary = "simulate a cluster with faults, deterministically",
+       .text = "The same -seed and -seconds produce the same run. -events writes the events in "
+               "chronological order. Check them with `graftd vizor check FILE` or view them with "
+               "`graftd vizor replay FILE`.",
+       .standalone = true,
+       .examples = "graftd chaos sim -seed 7 -events run.ndjson\n"
+                   "graftd vizor replay run.ndjson"});
+  Words& words = command.make_state<Words>();
+  declare(command, words);
+  command.set_action([&words](const Invocation& call) {
+    if (!call.operands.empty()) {
+      throw BadUsage("unexpected argument \"" + call.operands.front() +
+                     "\"; chaos sim takes flags only");
+    }
+    return play(words);
+  });
 }
 
 }  // namespace graftd

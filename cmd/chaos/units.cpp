@@ -1,8 +1,8 @@
 #include "cmd/chaos/units.hpp"
 
 #include "cmd/chaos/options.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <algorithm>
 #include <array>

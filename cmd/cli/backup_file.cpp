@@ -1,6 +1,6 @@
 #include "cmd/cli/backup_file.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "store/etcd/snapshot.hpp"
 
 #include <cerrno>

@@ -13,7 +13,7 @@ namespace {
 
 // Vizor follows a bounded number of names; clients that happen to share one are told apart by their
 // incarnations.
-constexpr std::uint64_t names = 16;
+constexpr std::uint64_t client_names_max = 16;
 
 template <typename Clock>
 std::int64_t now_us() {
@@ -31,7 +31,7 @@ bool surely_without_effect(unsigned status, bool of_node) {
 }
 
 ClientEvents::ClientEvents(const std::string& vizor_url, EventSinkLimits limits)
-    : client_("client" + std::to_string(random_number() % names)),
+    : client_("client" + std::to_string(random_number() % client_names_max)),
       clock_(machine_boot_id() + time_namespace()),
       incarnation_(static_cast<std::uint64_t>(now_us<std::chrono::system_clock>())),
       sink_(std::make_unique<EventSinkRunner>(

@@ -1,6 +1,6 @@
 #include "cmd/cli/config_file.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 
 #include <cerrno>
 #include <fstream>

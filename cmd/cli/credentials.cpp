@@ -1,6 +1,6 @@
 #include "cmd/cli/credentials.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/command.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/url_userinfo.hpp"
 
@@ -32,6 +32,12 @@ std::string checked_token(const std::string& flag, std::string token) {
 }
 
 }  // namespace
+
+void declare_credentials(CliCommand& command, CredentialWords& words) {
+  command.option("certs", words.certs, certs_help)->type_name("DIR");
+  command.option("token", words.token, token_help)->type_name("TOKEN");
+  command.option("token-file", words.token_file, token_file_help)->type_name("FILE");
+}
 
 std::string token_of(const CredentialWords& words, const std::optional<std::string>& inherited) {
   const std::string token = words.token.empty() ? inherited.value_or("") : words.token;

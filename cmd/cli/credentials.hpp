@@ -10,6 +10,8 @@
 // What this process shows to whom it calls. It is one party, so that is said once, at its start.
 namespace graftd {
 
+class CliCommand;
+
 // The flags -certs, -token and -token-file.
 struct CredentialWords {
   std::string certs;
@@ -22,6 +24,9 @@ constexpr const char* token_help =
     "authenticate with this token; prefer GRAFTD_TOKEN, because other local users can see command "
     "lines";
 constexpr const char* token_file_help = "authenticate with the token in this file";
+
+// Declares -certs, -token and -token-file on `command`.
+void declare_credentials(CliCommand& command, CredentialWords& words);
 
 // That of -token, else of -token-file, else `inherited`, the one of the environment; empty: none.
 // Throws BadUsage, which never quotes it.

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/environment.hpp"
 
 #include <iosfwd>
 #include <string>

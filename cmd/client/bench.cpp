@@ -1,10 +1,10 @@
 #include "cmd/bench/cleanup.hpp"
 #include "cmd/bench/run.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <iostream>
 #include <utility>

@@ -1,12 +1,12 @@
 // The verb check: clients write, read and compare-and-set keys of their own, at all endpoints and
 // all at once, and then it is searched for an order in which all their answers make sense. Exit
 // code 0 when there is one, 1 when there is none.
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/random.hpp"
 #include "net/http/client.hpp"

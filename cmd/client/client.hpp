@@ -1,16 +1,14 @@
 #pragma once
 
-#include "cmd/cli/arguments.hpp"
-#include "cmd/cli/streams.hpp"
+#include "cmd/cli/command_spec.hpp"
 
 #include <string>
 #include <vector>
 
 namespace graftd {
 
-// `graftd client` with everything of the outside world but the nodes as an argument; returns the
-// exit code and throws BadUsage.
-int run_client(const std::vector<std::string>& arguments,
+// Runs `graftd client ARGUMENTS...` in this process and returns the exit code. Throws BadUsage.
+int run_client(std::vector<std::string> arguments,
                const Environment& environment,
                const Streams& streams);
 

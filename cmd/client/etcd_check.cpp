@@ -1,10 +1,10 @@
 // `graftd client check etcd`: the command-line front end of cmd/modelcheck.
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/modelcheck/workload.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>

@@ -1,6 +1,6 @@
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
 #include "net/http/message.hpp"

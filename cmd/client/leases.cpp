@@ -1,7 +1,7 @@
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/subcommands.hpp"
 #include "core/ascii.hpp"
 
 #include <boost/json.hpp>
@@ -47,10 +47,7 @@ std::string lease_text(const boost::json::value& body) {
 }  // namespace
 
 int manage_leases(ClientRun& run) {
-  const std::string typed = run.operands.empty() ? "list" : run.operands.front();
-  const std::string what = typed == "keepalive" || typed == "keep-alive" ? "renew"
-                           : typed == "timetolive"                       ? "show"
-                                                                         : typed;
+  const std::string what = run.operands.empty() ? "list" : run.operands.front();
   if (what == "list" && run.operands.size() <= 1) {
     return report(run, run.caller.ask("GET", "/v1/leases", "", "", Effect::read), leases_text);
   }
@@ -75,11 +72,7 @@ int manage_leases(ClientRun& run) {
   if (what == "renew") {
     return report_write(run, run.caller.ask("POST", path + "/keepalive", "", "", Effect::read));
   }
-  if (what == "revoke") {
-    return report_write(run, run.caller.ask("DELETE", path, "", "", Effect::write_once));
-  }
-  throw BadUsage("unknown command \"lease " + what +
-                 "\"; the commands are list, grant, show, renew and revoke");
+  return report_write(run, run.caller.ask("DELETE", path, "", "", Effect::write_once));
 }
 
 }  // namespace graftd

@@ -4,11 +4,11 @@
 // for the one before it. So all get their turn, and one that dies makes room when its lease ends.
 // The revision of the key is the fence: it only grows from holder to holder, so whoever is written
 // to can refuse one that comes late (Kleppmann, "How to do distributed locking", 2016).
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/client/supervised_process.hpp"
-#include "cmd/subcommands.hpp"
 #include "net/http/client.hpp"
 #include "net/http/message.hpp"
 

@@ -1,7 +1,7 @@
 #include "cmd/client/login.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
-#include "cmd/subcommands.hpp"
 #include "net/password_hash.hpp"
 
 #include <boost/json.hpp>
@@ -130,7 +130,6 @@ ClientVerb login_verb() {
            .summary = "log in with a password, or show the current user and permissions",
            .text = "Prompts for the password, or reads it from standard input. For the next 12 "
                    "hours, commands with the same -certs and -endpoints authenticate as that user.",
-           .changes = true,
            .examples = "graftd client -certs certs/anybody login ann"},
           log_in};
 }
@@ -138,7 +137,6 @@ ClientVerb login_verb() {
 ClientVerb logout_verb() {
   return {{.name = "logout",
            .summary = "revoke the login token and delete the local copy",
-           .changes = true,
            .examples = "graftd client -certs certs/anybody logout"},
           log_out};
 }

@@ -1,11 +1,13 @@
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "net/http/message.hpp"
 
 #include <boost/json.hpp>
+
+#include <sstream>
 
 namespace graftd {
 namespace {
@@ -91,8 +93,7 @@ std::string leader_text(const boost::json::value& body) {
 }  // namespace
 
 int manage_members(ClientRun& run) {
-  const std::string typed = run.operands.empty() ? "list" : run.operands.front();
-  const std::string what = typed == "ls" ? "list" : typed == "rm" ? "remove" : typed;
+  const std::string what = run.operands.empty() ? "list" : run.operands.front();
   if (what == "list" && run.operands.size() <= 1) {
     const std::string level = run.options.local ? "level=local" : "";
     return report(run, run.caller.ask("GET", "/v1/members", level, "", Effect::read), members_text);
@@ -117,7 +118,7 @@ int lead(ClientRun& run) {
   if (run.operands.empty()) {
     return report(run, run.caller.ask("GET", "/v1/leader", "", "", Effect::read), leader_text);
   }
-  if (run.operands.front() != "transfer" || run.operands.size() > 2) {
+  if (run.operands.size() > 2) {
     throw BadUsage(
         "leader takes no arguments, or transfer and an optional ID: leader transfer node1");
   }
@@ -133,13 +134,22 @@ int lead(ClientRun& run) {
 std::vector<std::string> members_to_offer(const std::vector<std::string>& typed) {
   constexpr Duration patience = std::chrono::milliseconds(500);
   std::vector<std::string> names;
-  try {
-    const ClientOptions options = parse_client_options(typed, process_environment);
-    use_credentials_of(options, process_environment);
+  const auto list_members = [&](const ClientOptions& options, const Invocation& call) {
+    use_credentials_of(options, call.environment);
     Caller caller(options.endpoints, patience, real_client_world());
     for (const boost::json::value& member : members_of(caller)) {
       names.push_back(cell(member, "id"));
     }
+    return 0;
+  };
+  std::vector<std::string> arguments = {"client"};
+  arguments.insert(arguments.end(), typed.begin(), typed.end());
+  std::stringstream unused;
+  try {
+    run_command([&](CliCommand& graftd) { declare_client(graftd, list_members); },
+                arguments,
+                process_environment,
+                {.in = unused, .out = unused, .err = unused});
   } catch (const std::exception&) {
     // A shell shows no errors; whoever runs the command gets them.
   }

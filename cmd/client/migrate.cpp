@@ -1,8 +1,8 @@
 // The verb migrate: makes the store the same as that of a running etcd, and keeps it so until
 // somebody ends it.
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/migrate/migration.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <boost/json/serialize.hpp>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/bench/options.hpp"
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command_spec.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"
@@ -17,7 +17,6 @@ enum class Output : std::uint8_t { text, json, raw };
 
 // What `graftd client` was told, before it asks anybody.
 struct ClientOptions {
-  bool help = false;
   std::vector<HostPort> endpoints;
   bool endpoints_told = false;  // else that is the default
   Duration timeout = std::chrono::seconds(5);
@@ -40,21 +39,14 @@ struct ClientOptions {
   std::string roles;               // of token new, with commas between them
   std::string vizor_url;           // told what is asked and answered; empty: none
   BenchOptions bench;              // of the verb bench
-  std::vector<std::string> words;  // verb and operands
+  std::vector<std::string> words;  // subcommand names (not aliases), then operands
   CredentialWords credentials{};
 };
 
-// Throws BadUsage.
-ClientOptions parse_client_options(const std::vector<std::string>& arguments,
-                                   const Environment& environment);
+// Adds `client` and its subcommands, which all run `handler`, to the command tree.
+void declare_client(CliCommand& graftd, OptionsHandler<ClientOptions> handler);
 
 // From here on nodes are shown the certificate and the token that were named. Throws.
 void use_credentials_of(const ClientOptions& options, const Environment& environment);
-
-// All but those that bench alone has.
-std::vector<FlagText> client_flags();
-// Those that every verb knows, and what one knows besides.
-std::vector<FlagText> common_flags();
-std::vector<FlagText> flags_of_verb(std::string_view verb);
 
 }  // namespace graftd

@@ -1,6 +1,6 @@
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/subcommands.hpp"
 #include "net/base64.hpp"
 #include "net/http/message.hpp"
 

@@ -1,6 +1,6 @@
 #include "cmd/client/responses.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "core/overloaded.hpp"
 
 #include <boost/json.hpp>

@@ -1,8 +1,8 @@
 #include "cmd/cli/backup_file.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/kv/backup.hpp"
 #include "core/time_format.hpp"
@@ -146,12 +146,10 @@ int inspect(ClientRun& run, const std::string& path) {
 }  // namespace
 
 int manage_snapshots(ClientRun& run) {
-  const std::string typed = run.operands.empty() ? "" : run.operands.front();
-  const std::string what = typed == "status" ? "inspect" : typed;
-  if (run.operands.size() != 2 || (what != "save" && what != "inspect")) {
+  if (run.operands.size() != 2) {
     throw BadUsage("snapshot takes save FILE or inspect FILE: snapshot save store.backup");
   }
-  return what == "save" ? save(run, run.operands[1]) : inspect(run, run.operands[1]);
+  return run.operands[0] == "save" ? save(run, run.operands[1]) : inspect(run, run.operands[1]);
 }
 
 }  // namespace graftd

@@ -2,12 +2,10 @@
 
 #include "cmd/client/login.hpp"
 
-#include <algorithm>
-
 namespace graftd {
 namespace {
 
-Manual members_manual() {
+CommandSpec members_spec() {
   return {.name = "members",
           .operands = "[COMMAND ...]",
           .summary = "list, add, remove or promote members",
@@ -15,7 +13,6 @@ Manual members_manual() {
               "A learner replicates the log but does not vote. A change that would leave the "
               "cluster without a quorum is rejected. The list comes from the leader; -local "
               "returns any node's own view, which also works without a leader.",
-          .flags = flags_of_verb("members"),
           .examples =
               "graftd client members\n"
               "graftd client members -local\n"
@@ -25,22 +22,19 @@ Manual members_manual() {
           .commands = {{.name = "list", .aliases = {"ls"}, .summary = "list the members (default)"},
                        {.name = "add",
                         .operands = "ID ADDRESS [learner]",
-                        .summary = "add a member before it is started; ADDRESS is its -raddr",
-                        .changes = true},
+                        .summary = "add a member before it is started; ADDRESS is its -raddr"},
                        {.name = "remove",
                         .aliases = {"rm"},
                         .operands = "ID",
                         .summary = "remove a member",
-                        .changes = true,
-                        .offer = members_to_offer},
+                        .complete = members_to_offer},
                        {.name = "promote",
                         .operands = "ID",
                         .summary = "promote a learner to voter",
-                        .changes = true,
-                        .offer = members_to_offer}}};
+                        .complete = members_to_offer}}};
 }
 
-Manual put_manual() {
+CommandSpec put_spec() {
   return {
       .name = "put",
       .aliases = {"set"},
@@ -49,18 +43,18 @@ Manual put_manual() {
       .text =
           "VALUE is literal text, @FILE for the contents of a file, - for standard input, or @@x "
           "for the text @x. If VALUE is omitted, it is read from piped or redirected input.",
-      .flags = flags_of_verb("put"),
-      .changes = true,
       .examples =
           "graftd client put user kj\n"
           "graftd client put a 1 b 2\n"
           "graftd client put -if-revision 12 user kj\n"
           "graftd client put -ttl 30s alive/$(hostname) yes\n"
           "graftd client put photo @photo.png\n"
-          "date | graftd client put started"};
+          "date | graftd client put started",
+      .operands_are_data = true,
+      .operands_are_pairs = true};
 }
 
-Manual get_manual() {
+CommandSpec get_spec() {
   return {
       .name = "get",
       .operands = "KEY...",
@@ -68,15 +62,15 @@ Manual get_manual() {
       .text =
           "Reads are linearizable: they see every acknowledged write. -local reads the node's own "
           "state, which may be stale. With several keys, each line has a key, a tab and the value.",
-      .flags = flags_of_verb("get"),
       .examples =
           "graftd client get user\n"
           "graftd client get a b\n"
           "graftd client get -prefix app/\n"
-          "graftd client -o raw get photo > photo.png"};
+          "graftd client -o raw get photo > photo.png",
+      .operands_are_data = true};
 }
 
-Manual transaction_manual() {
+CommandSpec transaction_spec() {
   return {.name = "txn",
           .operands = "[@FILE]",
           .summary = "run a transaction: conditional reads, writes and deletes",
@@ -84,15 +78,13 @@ Manual transaction_manual() {
               "The transaction is JSON: a list of conditions (if), the operations to run if all "
               "are true (then), and those to run otherwise (else). The exit code is 1 if a "
               "condition is false.",
-          .flags = flags_of_verb("txn"),
-          .changes = true,
           .examples =
               "graftd client txn @change.json\n"
               R"(echo '{"if":[{"key":"a","mod_revision":7}],"then":[{"put":"a","value":"x"}]}' )"
               "| graftd client txn"};
 }
 
-Manual watch_manual() {
+CommandSpec watch_spec() {
   return {
       .name = "watch",
       .operands = "KEY [-- PROGRAM ...]",
@@ -101,14 +93,13 @@ Manual watch_manual() {
           "Runs until interrupted and resumes on another endpoint if a node fails; every change is "
           "delivered exactly once. The program receives the change in GRAFTD_EVENT (put or del), "
           "GRAFTD_KEY, GRAFTD_VALUE and GRAFTD_REVISION, and the value on standard input.",
-      .flags = flags_of_verb("watch"),
       .examples =
           "graftd client watch app/config\n"
           "graftd client watch -prefix app/\n"
           "graftd client watch app/config -- systemctl reload app"};
 }
 
-Manual lock_manual() {
+CommandSpec lock_spec() {
   return {.name = "lock",
           .operands = "NAME -- PROGRAM ...",
           .summary = "run a program while holding a distributed lock",
@@ -119,12 +110,10 @@ Manual lock_manual() {
               "with each holder, so other systems can reject requests from a previous holder. The "
               "exit code is "
               "the program's, or 1 if the lock was lost.",
-          .flags = flags_of_verb("lock"),
-          .changes = true,
           .examples = "graftd client lock backup -- ./backup.sh"};
 }
 
-Manual elect_manual() {
+CommandSpec elect_spec() {
   return {.name = "elect",
           .operands = "NAME -- PROGRAM ...",
           .summary = "join a leader election and run a program while elected",
@@ -132,50 +121,44 @@ Manual elect_manual() {
               "Run this command on each machine: one runs the program, and another takes over if "
               "it fails. If the cluster becomes unreachable, the program is terminated as with "
               "lock, and the command rejoins the election.",
-          .flags = flags_of_verb("elect"),
-          .changes = true,
           .examples = "graftd client elect -ttl 5s scheduler -- ./scheduler"};
 }
 
-Manual lease_manual() {
-  return {.name = "lease",
-          .operands = "[COMMAND ...]",
-          .summary = "list, grant, show, renew or revoke leases",
-          .text =
-              "A lease expires if it is not renewed within its TTL. Its keys are deleted when it "
-              "expires or is revoked.",
-          .flags = flags_of_verb("lease"),
-          .examples =
-              "graftd client lease grant 30s\n"
-              "graftd client put -lease 17 alive/worker1 yes\n"
-              "graftd client lease renew 17",
-          .commands = {{.name = "list", .summary = "list the leases (default)"},
-                       {.name = "grant",
-                        .operands = "TIME",
-                        .summary = "create a lease with this TTL and print its ID",
-                        .changes = true},
-                       {.name = "show",
-                        .operands = "ID",
-                        .summary = "show a lease's TTL, remaining time and keys"},
-                       {.name = "renew",
-                        .aliases = {"keepalive", "keep-alive"},
-                        .operands = "ID",
-                        .summary = "reset a lease's remaining time to its TTL",
-                        .changes = true},
-                       {.name = "revoke",
-                        .operands = "ID",
-                        .summary = "revoke a lease and delete its keys",
-                        .changes = true}}};
+CommandSpec lease_spec() {
+  return {
+      .name = "lease",
+      .operands = "[COMMAND ...]",
+      .summary = "list, grant, show, renew or revoke leases",
+      .text =
+          "A lease expires if it is not renewed within its TTL. Its keys are deleted when it "
+          "expires or is revoked.",
+      .examples =
+          "graftd client lease grant 30s\n"
+          "graftd client put -lease 17 alive/worker1 yes\n"
+          "graftd client lease renew 17",
+      .commands = {
+          {.name = "list", .summary = "list the leases (default)"},
+          {.name = "grant",
+           .operands = "TIME",
+           .summary = "create a lease with this TTL and print its ID"},
+          {.name = "show",
+           .hidden_aliases = {"timetolive"},
+           .operands = "ID",
+           .summary = "show a lease's TTL, remaining time and keys"},
+          {.name = "renew",
+           .aliases = {"keepalive", "keep-alive"},
+           .operands = "ID",
+           .summary = "reset a lease's remaining time to its TTL"},
+          {.name = "revoke", .operands = "ID", .summary = "revoke a lease and delete its keys"}}};
 }
 
-Manual snapshot_manual() {
+CommandSpec snapshot_spec() {
   return {.name = "snapshot",
           .operands = "COMMAND FILE",
           .summary = "save a backup of the store to a file, or inspect one",
           .text =
               "The backup is a consistent point-in-time copy, taken while the cluster keeps "
               "serving requests. `graftd restore` creates a new cluster from it.",
-          .flags = flags_of_verb("snapshot"),
           .examples =
               "graftd client snapshot save store.backup\n"
               "graftd client snapshot inspect store.backup",
@@ -183,12 +166,10 @@ Manual snapshot_manual() {
                        {.name = "inspect",
                         .aliases = {"status"},
                         .operands = "FILE",
-                        .summary = "verify a backup and print a summary"}},
-          .lacks = {{"restore",
-                     "`graftd restore -id ID FILE DATA-DIR` creates a new cluster from a backup"}}};
+                        .summary = "verify a backup and print a summary"}}};
 }
 
-Manual check_manual() {
+CommandSpec check_spec() {
   return {
       .name = "check",
       .operands = "linearizable|etcd",
@@ -200,14 +181,12 @@ Manual check_manual() {
           "etcd-compatible store with a model of etcd's gRPC API. Both use temporary keys, and "
           "both must pass while members are killed or partitioned. "
           "A violation is printed, and the exit code is 1.",
-      .flags = flags_of_verb("check"),
-      .changes = true,
       .examples =
           "graftd client check linearizable -duration 60s\n"
           "graftd client -endpoints 10.0.0.1:2379,10.0.0.2:2379 check etcd -compact"};
 }
 
-Manual compact_manual() {
+CommandSpec compact_spec() {
   return {.name = "compact",
           .aliases = {"compaction"},
           .operands = "[REVISION]",
@@ -215,12 +194,10 @@ Manual compact_manual() {
           .text =
               "Manual compaction is optional: the cluster compacts automatically according to "
               "-history-bytes-max.",
-          .flags = flags_of_verb("compact"),
-          .changes = true,
           .examples = "graftd client compact 4711"};
 }
 
-Manual migrate_manual() {
+CommandSpec migrate_spec() {
   return {
       .name = "migrate",
       .summary = "copy the keys of a running etcd and mirror changes until cutover",
@@ -230,20 +207,16 @@ Manual migrate_manual() {
           "until this command prints etcd's current revision, and restart them with graftd's "
           "endpoints. Keys get new "
           "revisions; to preserve revisions, use `graftd restore` with an etcd snapshot.",
-      .flags = flags_of_verb("migrate"),
-      .changes = true,
       .examples = "graftd client migrate -from 10.0.0.1:2379,10.0.0.2:2379"};
 }
 
-Manual bench_manual() {
+CommandSpec bench_spec() {
   return {
       .name = "bench",
       .summary = "measure throughput and latency",
       .text =
           "Reports throughput, latency up to p99.9, and errors. Writes the keys bench-0, bench-1 "
           "and so on, and deletes them afterwards. The exit code is 1 if a request failed.",
-      .flags = flags_of_verb("bench"),
-      .changes = true,
       .examples =
           "graftd client bench -connections 64 -duration 30s\n"
           "graftd client bench -rate 5000 -reads 90 -distribution zipf -o json"};
@@ -251,13 +224,12 @@ Manual bench_manual() {
 
 std::vector<ClientVerb> all_verbs() {
   return {
-      {put_manual(), put_keys},
-      {get_manual(), get_keys, true},
+      {put_spec(), put_keys},
+      {get_spec(), get_keys, true},
       {{.name = "ls",
         .aliases = {"keys"},
         .operands = "[PREFIX]",
         .summary = "list all keys, or those with a prefix",
-        .flags = flags_of_verb("ls"),
         .examples = "graftd client ls app/"},
        list_keys,
        true},
@@ -265,42 +237,38 @@ std::vector<ClientVerb> all_verbs() {
         .aliases = {"delete", "rm"},
         .operands = "KEY",
         .summary = "delete a key; a missing key is not an error",
-        .flags = flags_of_verb("del"),
-        .changes = true,
         .examples = "graftd client del user\n"
-                    "graftd client del -prefix app/"},
+                    "graftd client del -prefix app/",
+        .operands_are_data = true},
        delete_key},
-      {watch_manual(), watch_keys},
-      {lock_manual(), hold_lock},
-      {elect_manual(), stand_for_election},
-      {lease_manual(), manage_leases, true},
-      {transaction_manual(), run_transaction},
-      {compact_manual(), compact_history},
-      {check_manual(), check_consistency},
-      {snapshot_manual(), manage_snapshots},
-      {migrate_manual(), migrate},
+      {watch_spec(), watch_keys},
+      {lock_spec(), hold_lock},
+      {elect_spec(), stand_for_election},
+      {lease_spec(), manage_leases, true},
+      {transaction_spec(), run_transaction},
+      {compact_spec(), compact_history},
+      {check_spec(), check_consistency},
+      {snapshot_spec(), manage_snapshots},
+      {migrate_spec(), migrate},
       {{.name = "status",
         .aliases = {"health"},
         .summary = "show the status and problems of each endpoint",
         .text = "-cluster also queries the members that are not in -endpoints. The exit code is 0 "
                 "if all are healthy, 1 if there is a problem, and 3 if no endpoint responds.",
-        .flags = flags_of_verb("status"),
         .examples = "graftd client status -cluster\n"
                     "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 status -w"},
        show_status,
        true},
-      {members_manual(), manage_members, true},
+      {members_spec(), manage_members, true},
       {{.name = "leader",
         .operands = "[transfer [ID]]",
         .summary = "print the leader, or transfer leadership",
-        .flags = flags_of_verb("leader"),
         .examples = "graftd client leader\n"
                     "graftd client leader transfer node1",
         .commands = {{.name = "transfer",
                       .operands = "[ID]",
                       .summary = "transfer leadership to ID, or to an up-to-date voter",
-                      .changes = true,
-                      .offer = members_to_offer}}},
+                      .complete = members_to_offer}}},
        lead,
        true},
       login_verb(),
@@ -308,7 +276,7 @@ std::vector<ClientVerb> all_verbs() {
       user_verb(),
       role_verb(),
       token_verb(),
-      {bench_manual(), load_cluster},
+      {bench_spec(), load_cluster},
   };
 }
 
@@ -317,14 +285,6 @@ std::vector<ClientVerb> all_verbs() {
 const std::vector<ClientVerb>& client_verbs() {
   static const std::vector<ClientVerb> verbs = all_verbs();
   return verbs;
-}
-
-const ClientVerb* find_verb(const std::vector<std::string>& words) {
-  const auto& verbs = client_verbs();
-  const auto found = std::ranges::find_if(verbs, [&](const ClientVerb& verb) {
-    return !words.empty() && is_called(verb.manual, words.front());
-  });
-  return found == verbs.end() ? nullptr : &*found;
 }
 
 }  // namespace graftd

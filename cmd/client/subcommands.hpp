@@ -1,7 +1,7 @@
 #pragma once
 
+#include "cmd/cli/command_spec.hpp"
 #include "cmd/client/responses.hpp"
-#include "cmd/command_spec.hpp"
 
 #include <string>
 #include <string_view>
@@ -10,15 +10,12 @@
 namespace graftd {
 
 struct ClientVerb {
-  Manual manual;
+  CommandSpec spec;
   int (*run)(ClientRun& run);  // the exit code
   bool only_reads = false;     // so that -w may repeat it
 };
 
 const std::vector<ClientVerb>& client_verbs();
-
-// The one with which `words` begin; nullptr when there is none.
-const ClientVerb* find_verb(const std::vector<std::string>& words);
 
 // ---- what they do, each in a file of its own ----
 

@@ -1,7 +1,7 @@
 // The verbs user, role and token: who may do what.
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/client/login.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <boost/json.hpp>
 
@@ -52,19 +52,18 @@ std::string tokens_text(const boost::json::value& body) {
 }
 
 // Which of the verb's commands was typed, with as many operands as it takes. Throws BadUsage.
-std::string command_of(const ClientRun& run, const Manual& verb) {
+std::string command_of(const ClientRun& run, const CommandSpec& verb) {
   std::string all;
-  for (const Manual& one : verb.commands) {
+  for (const CommandSpec& one : verb.commands) {
     const std::size_t least = one.operands.empty() ? 1 : 2;
     const std::size_t count = run.operands.size();
     const bool fits = count == least || (count > least && one.operands.ends_with("...]"));
-    if (count == 0 || (fits && is_called(one, run.operands.front()))) {
+    if (count == 0 || (fits && one.name == run.operands.front())) {
       return one.name;
     }
     all += (all.empty() ? "" : ", ") + one.name + (least == 1 ? "" : " ") + one.operands;
   }
-  throw BadUsage("unknown command or wrong number of arguments; " + verb.name +
-                 " takes one of: " + all);
+  throw BadUsage("wrong number of arguments; " + verb.name + " takes one of: " + all);
 }
 
 // "a,b" "c" as a, b and c.
@@ -108,7 +107,7 @@ int remove_named(ClientRun& run, const std::string& folder, const std::string& n
 }
 
 int manage_users(ClientRun& run) {
-  const std::string command = command_of(run, user_verb().manual);
+  const std::string command = command_of(run, user_verb().spec);
   if (command == "list") {
     return report(run, run.caller.ask("GET", "/v1/users", "", "", Effect::read), users_text);
   }
@@ -125,7 +124,7 @@ int manage_users(ClientRun& run) {
 }
 
 int manage_roles(ClientRun& run) {
-  const std::string command = command_of(run, role_verb().manual);
+  const std::string command = command_of(run, role_verb().spec);
   if (command == "list") {
     return report(run, run.caller.ask("GET", "/v1/roles", "", "", Effect::read), roles_text);
   }
@@ -135,7 +134,7 @@ int manage_roles(ClientRun& run) {
 }
 
 int manage_tokens(ClientRun& run) {
-  const std::string command = command_of(run, token_verb().manual);
+  const std::string command = command_of(run, token_verb().spec);
   if (command == "list") {
     return report(run, run.caller.ask("GET", "/v1/tokens", "", "", Effect::read), tokens_text);
   }
@@ -155,12 +154,8 @@ int manage_tokens(ClientRun& run) {
                 [](const boost::json::value& body) { return cell(body, "token") + "\n"; });
 }
 
-Manual removal_manual(const char* summary) {
-  return {.name = "remove",
-          .aliases = {"delete", "rm"},
-          .operands = "NAME",
-          .summary = summary,
-          .changes = true};
+CommandSpec removal_spec(const char* summary) {
+  return {.name = "remove", .aliases = {"delete", "rm"}, .operands = "NAME", .summary = summary};
 }
 
 }  // namespace
@@ -183,14 +178,12 @@ ClientVerb user_verb() {
            .commands = {{.name = "list", .summary = "list users"},
                         {.name = "set",
                          .operands = "NAME [ROLE...]",
-                         .summary = "create a user, or replace the user's roles",
-                         .changes = true},
+                         .summary = "create a user, or replace the user's roles"},
                         {.name = "password",
                          .aliases = {"passwd"},
                          .operands = "NAME",
-                         .summary = "set a new password and revoke the user's logins",
-                         .changes = true},
-                        removal_manual("delete a user and the user's tokens")}},
+                         .summary = "set a new password and revoke the user's logins"},
+                        removal_spec("delete a user and the user's tokens")}},
           manage_users};
 }
 
@@ -206,9 +199,8 @@ ClientVerb role_verb() {
            .commands = {{.name = "list", .summary = "list roles"},
                         {.name = "set",
                          .operands = "NAME [PERMISSION...]",
-                         .summary = "create a role, or replace its permissions",
-                         .changes = true},
-                        removal_manual("delete a role and remove it from all users")}},
+                         .summary = "create a role, or replace its permissions"},
+                        removal_spec("delete a role and remove it from all users")}},
           manage_roles};
 }
 
@@ -220,20 +212,17 @@ ClientVerb token_verb() {
            .text = "A token is printed only once; the cluster stores only its hash. Creating the "
                    "first user with the admin role enables authentication: unauthenticated "
                    "requests are then rejected.",
-           .flags = flags_of_verb("token"),
            .examples = "graftd client -certs certs/admin token new admin -role admin\n"
                        "graftd client -certs certs/admin token new checkout -role shop -ttl 720h",
            .commands = {{.name = "list", .summary = "list tokens, without their secrets"},
                         {.name = "new",
                          .aliases = {"create"},
                          .operands = "USER",
-                         .summary = "create a token and print it; -role also creates the user",
-                         .changes = true},
+                         .summary = "create a token and print it; -role also creates the user"},
                         {.name = "revoke",
                          .aliases = {"remove", "delete"},
                          .operands = "ID",
-                         .summary = "revoke a token and close its watches",
-                         .changes = true}}},
+                         .summary = "revoke a token and close its watches"}}},
           manage_tokens};
 }
 

@@ -1,10 +1,10 @@
 // The verb watch: prints what happens to keys, or runs a command for each change, until somebody
 // ends it. When a node goes away, another one is asked for all that comes behind the last one seen.
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/client/subprocess.hpp"
-#include "cmd/subcommands.hpp"
 #include "net/http/client.hpp"
 #include "net/http/message.hpp"
 #include "net/http/served_by_header.hpp"

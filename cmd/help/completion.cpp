@@ -1,9 +1,8 @@
 #include "cmd/help/completion.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/command.hpp"
 
 #include <algorithm>
-#include <optional>
 
 namespace graftd {
 namespace {
@@ -73,26 +72,10 @@ std::string without_dashes(const std::string& word) {
   return word.substr(std::min<std::size_t>(word.starts_with("--") ? 2 : 1, word.size()));
 }
 
-// Flags may stand before the command that knows them.
-std::optional<FlagText> find_flag(const std::vector<FlagText>& flags,
-                                  const Manual& manual,
-                                  const std::string& name) {
-  const auto found = std::ranges::find(flags, name, &FlagText::name);
-  if (found != flags.end()) {
-    return *found;
-  }
-  for (const Manual& command : manual.commands) {
-    if (const auto flag = find_flag(command.flags, command, name)) {
-      return flag;
-    }
-  }
-  return std::nullopt;
-}
-
 class Completion {
  public:
-  Completion(const Manual& graftd, const std::vector<std::string>& words)
-      : words_(words), path_{&graftd} {}
+  Completion(const CliCommand& graftd, const std::vector<std::string>& words)
+      : words_(words), command_(&graftd) {}
 
   std::vector<Candidate> read() {
     const std::string last = words_.empty() ? "" : words_.back();
@@ -100,13 +83,13 @@ class Completion {
       take(words_[i]);
     }
     const std::size_t equals = last.find('=');
-    if (awaited_) {
+    if (awaited_ != nullptr) {
       offer_values(*awaited_, "");
     } else if (flags_end_ || !last.starts_with('-')) {
       offer_commands();
     } else if (equals == std::string::npos) {
       offer_flags(last.starts_with("--") ? "--" : "-");
-    } else if (const auto flag = flag_of(last.substr(0, equals))) {
+    } else if (const CLI::Option* flag = flag_of(last.substr(0, equals))) {
       offer_values(*flag, last.substr(0, equals + 1));
     }
     std::erase_if(offers_, [&](const Candidate& one) { return !one.word.starts_with(last); });
@@ -114,32 +97,35 @@ class Completion {
   }
 
  private:
-  std::optional<FlagText> flag_of(const std::string& word) const {
-    return find_flag(flags_of(path_), *path_.back(), without_dashes(word));
+  // A flag may come before the subcommand that declares it.
+  const CLI::Option* flag_of(const std::string& word) const {
+    const std::string name = without_dashes(word);
+    const CLI::Option* flag = command_->find_flag(name);
+    return flag != nullptr ? flag : command_->find_flag_in_subtree(name);
   }
 
   void take(const std::string& word) {
-    if (awaited_) {
-      awaited_.reset();
+    if (awaited_ != nullptr) {
+      awaited_ = nullptr;
     } else if (word == "--") {
       flags_end_ = true;
     } else if (!flags_end_ && word.starts_with('-') && word.size() > 1) {
-      awaited_ = flag_of(word);
-      if (awaited_ && (awaited_->value.empty() || awaited_->value_optional)) {
-        awaited_.reset();
+      const CLI::Option* flag = flag_of(word);
+      if (flag != nullptr && takes_value(*flag) && !has_optional_value(*flag)) {
+        awaited_ = flag;
       }
-    } else if (const Manual* next = operands_ == 0 ? find_command(*path_.back(), word) : nullptr) {
-      // What follows help is a line of its own.
-      if (path_.size() > 1 || next->name != "help") {
-        path_.push_back(next);
+    } else if (const CliCommand* next = operands_ == 0 ? command_->find_command(word) : nullptr) {
+      // The operands of `graftd help` are completed like a command line of their own.
+      if (next->full_name() != "graftd help") {
+        command_ = next;
       }
     } else {
       ++operands_;
     }
   }
 
-  void offer_values(const FlagText& flag, const std::string& before) {
-    const std::string& choices = flag.value;
+  void offer_values(const CLI::Option& flag, const std::string& before) {
+    const std::string choices = value_name(flag);
     if (choices.find('|') == std::string::npos) {
       return;
     }
@@ -151,32 +137,31 @@ class Completion {
   }
 
   void offer_flags(const std::string& dashes) {
-    for (const FlagText& flag : flags_of(path_)) {
-      offers_.push_back({.word = dashes + flag.name, .what = flag.what});
+    for (const CLI::Option* flag : command_->listed_flags()) {
+      offers_.push_back({.word = dashes + flag_name(*flag), .what = flag->get_description()});
     }
     offers_.push_back({.word = dashes + "help", .what = "show help for this command"});
   }
 
   void offer_commands() {
-    const Manual& manual = *path_.back();
     if (operands_ > 0) {
       return;
     }
-    for (const Manual& command : manual.commands) {
-      offers_.push_back({.word = command.name, .what = command.summary});
+    for (const CliCommand* command : command_->commands()) {
+      offers_.push_back({.word = command->get_name(), .what = command->get_description()});
     }
-    if (manual.offer) {
+    if (command_->spec().complete) {
       // Of the program, such as client, and all but the last word.
       const std::vector<std::string> typed(words_.begin() + 1, words_.end() - 1);
-      for (const std::string& word : manual.offer(typed)) {
+      for (const std::string& word : command_->spec().complete(typed)) {
         offers_.push_back({.word = word, .what = {}});
       }
     }
   }
 
   const std::vector<std::string>& words_;
-  std::vector<const Manual*> path_;
-  std::optional<FlagText> awaited_;  // the next word is its value
+  const CliCommand* command_;
+  const CLI::Option* awaited_ = nullptr;  // the next word is its value
   bool flags_end_ = false;
   std::size_t operands_ = 0;
   std::vector<Candidate> offers_;
@@ -184,7 +169,7 @@ class Completion {
 
 }  // namespace
 
-std::vector<Candidate> candidates(const Manual& graftd, const std::vector<std::string>& words) {
+std::vector<Candidate> candidates(const CliCommand& graftd, const std::vector<std::string>& words) {
   return Completion(graftd, words).read();
 }
 

@@ -1,12 +1,12 @@
 #pragma once
 
-#include "cmd/command_spec.hpp"
-
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace graftd {
+
+class CliCommand;
 
 struct Candidate {
   std::string word;
@@ -15,7 +15,7 @@ struct Candidate {
 
 // What may stand for the last word, which is being typed; the others are those behind "graftd".
 // Nothing where anything may follow: then shells offer files.
-std::vector<Candidate> candidates(const Manual& graftd, const std::vector<std::string>& words);
+std::vector<Candidate> candidates(const CliCommand& graftd, const std::vector<std::string>& words);
 
 // A line for each, as the scripts read them: the word, a tab, and what it is.
 std::string candidate_lines(const std::vector<Candidate>& candidates);

@@ -1,5 +1,7 @@
 #include "cmd/help/man_page.hpp"
 
+#include "cmd/cli/command.hpp"
+#include "cmd/cli/help_text.hpp"
 #include "core/time_format.hpp"
 
 #include <algorithm>
@@ -64,15 +66,15 @@ std::string sentence(std::string words) {
   return words + ".";
 }
 
-std::string flag_entries(const std::vector<FlagText>& flags) {
+std::string flag_entries(const CliCommand& command) {
   std::string text;
-  for (const FlagText& flag : flags) {
-    text += ".TP\n\\fB\\-" + escaped(flag.name) + "\\fR";
-    if (!flag.value.empty()) {
-      const std::string value = "\\fI" + escaped(flag.value) + "\\fR";
-      text += flag.value_optional ? "[=" + value + "]" : " " + value;
+  for (const CLI::Option* flag : command.own_flags()) {
+    text += ".TP\n\\fB\\-" + escaped(flag_name(*flag)) + "\\fR";
+    if (takes_value(*flag)) {
+      const std::string value = "\\fI" + escaped(value_name(*flag)) + "\\fR";
+      text += has_optional_value(*flag) ? "[=" + value + "]" : " " + value;
     }
-    text += "\n" + paragraphs(flag.what);
+    text += "\n" + paragraphs(flag->get_description());
   }
   return text;
 }
@@ -81,7 +83,7 @@ std::string literal(const std::string& lines) {
   return ".RS 4\n.nf\n" + as_text(escaped(lines)) + ".fi\n.RE\n";
 }
 
-std::string also_called(const Manual& command) {
+std::string also_called(const CommandSpec& command) {
   std::string names;
   for (const std::string& alias : command.aliases) {
     names += (names.empty() ? "" : ", ") + alias;
@@ -90,36 +92,36 @@ std::string also_called(const Manual& command) {
 }
 
 // What has commands of its own is followed by them.
-std::string command_entries(const Manual& manual, const std::string& before) {
+std::string command_entries(const CliCommand& parent, const std::string& before) {
   std::string text;
-  for (const Manual& command : manual.commands) {
+  for (const CliCommand* child : parent.commands()) {
+    const CommandSpec& command = child->spec();
     const std::string name = before + command.name;
     const std::string operands = command.operands.empty() ? "" : " " + escaped(command.operands);
     text += ".SS " + escaped(name) + operands + "\n" + paragraphs(sentence(command.summary));
     text += command.text.empty() ? "" : ".PP\n" + paragraphs(command.text);
-    text += also_called(command) + flag_entries(command.flags);
+    text += also_called(command) + flag_entries(*child);
     text += command.examples.empty() ? "" : ".PP\n" + literal(command.examples);
-    text += command_entries(command, name + " ");
+    text += command_entries(*child, name + " ");
   }
   return text;
 }
 
 // What has no flags needs no page.
-bool has_page(const Manual& program) {
-  return !program.flags.empty() || std::ranges::any_of(program.commands, has_page);
-}
+bool has_page(const CliCommand& program) { return !program.subtree_flags().empty(); }
 
 // On the page of graftd itself: the others say the rest.
-std::string program_entries(const Manual& graftd) {
+std::string program_entries(const CliCommand& graftd) {
   std::string text;
-  for (const Manual& program : graftd.commands) {
+  for (const CliCommand* child : graftd.commands()) {
+    const CommandSpec& program = child->spec();
     text += ".TP\n\\fB" + escaped(program.name) + "\\fR " + escaped(program.operands) + "\n" +
             paragraphs(sentence(program.summary));
   }
   return text;
 }
 
-std::string references(const Manual& graftd, const std::string& page) {
+std::string references(const CliCommand& graftd, const std::string& page) {
   std::string text;
   const auto refer = [&](const std::string& name) {
     if (name != page) {
@@ -127,9 +129,9 @@ std::string references(const Manual& graftd, const std::string& page) {
     }
   };
   refer("graftd");
-  for (const Manual& program : graftd.commands) {
-    if (has_page(program)) {
-      refer("graftd-" + program.name);
+  for (const CliCommand* program : graftd.commands()) {
+    if (has_page(*program)) {
+      refer("graftd-" + program->get_name());
     }
   }
   return text + "\n";
@@ -137,33 +139,33 @@ std::string references(const Manual& graftd, const std::string& page) {
 
 }  // namespace
 
-std::string man_page(const Manual& graftd, const Manual& program, const std::string& date) {
+std::string man_page(const CliCommand& graftd, const CliCommand& program, const std::string& date) {
+  const CommandSpec& spec = program.spec();
   const bool whole = &program == &graftd;
-  const std::string page = whole ? "graftd" : "graftd-" + program.name;
-  const auto path = whole ? std::vector{&graftd} : std::vector{&graftd, &program};
+  const std::string page = whole ? "graftd" : "graftd-" + spec.name;
   std::string text =
       ".TH \"" + upper(page) + "\" 1 \"" + date + "\" \"graftd " GRAFTD_VERSION "\"\n";
-  text += heading("name") + escaped(page) + " \\- " + escaped(program.summary) + "\n";
-  text += heading("synopsis") + paragraphs("`" + usage_of(path) + "`");
-  text += program.text.empty() ? "" : heading("description") + paragraphs(program.text);
-  if (!program.commands.empty()) {
+  text += heading("name") + escaped(page) + " \\- " + escaped(spec.summary) + "\n";
+  text += heading("synopsis") + paragraphs("`" + usage_line(program) + "`");
+  text += spec.text.empty() ? "" : heading("description") + paragraphs(spec.text);
+  if (!program.commands().empty()) {
     text += heading("commands") + (whole ? program_entries(program) : command_entries(program, ""));
   }
-  text += program.flags.empty() ? "" : heading("options") + flag_entries(program.flags);
-  for (const Note& note : program.notes) {
+  text += program.own_flags().empty() ? "" : heading("options") + flag_entries(program);
+  for (const HelpNote& note : spec.notes) {
     text += heading(note.title) + paragraphs(sentence(note.text));
   }
-  text += program.examples.empty() ? "" : heading("examples") + literal(program.examples);
+  text += spec.examples.empty() ? "" : heading("examples") + literal(spec.examples);
   return text + heading("see also") + references(graftd, page);
 }
 
-const Manual* program_of_page(const Manual& graftd, const std::string& page) {
+const CliCommand* program_of_page(const CliCommand& graftd, const std::string& page) {
   constexpr std::string_view prefix = "graftd-";
-  if (page == graftd.name) {
+  if (page == graftd.get_name()) {
     return &graftd;
   }
-  const Manual* program =
-      find_command(graftd, page.starts_with(prefix) ? page.substr(prefix.size()) : page);
+  const CliCommand* program =
+      graftd.find_command(page.starts_with(prefix) ? page.substr(prefix.size()) : page);
   return program != nullptr && has_page(*program) ? program : nullptr;
 }
 

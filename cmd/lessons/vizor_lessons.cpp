@@ -1,4 +1,4 @@
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/lessons/lesson_server.hpp"
@@ -7,15 +7,13 @@
 #include "cmd/vizor/vizor_log.hpp"
 #include "viz/server/server.hpp"
 
-#include <CLI/CLI.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 
 #include <iostream>
 #include <stdexcept>
 
-// `graftd vizor lessons`: vizor's page with a simulated cluster behind it. It is here for the
-// reason that lines/chaos_sim.cpp gives: cmd/ knows its name only.
+// `graftd vizor lessons`: the web UI with a simulated cluster behind it.
 
 namespace graftd {
 namespace {
@@ -28,9 +26,8 @@ struct LessonWords {
   std::string address = to_string(HostPort{"127.0.0.1", port_default});
 };
 
-void declare(CLI::App& app, LessonWords& words) {
-  app.set_help_flag();
-  app.add_option("--addr", words.address, "loopback address of the web UI (default 127.0.0.1:8095)")
+void declare(CliCommand& command, LessonWords& words) {
+  command.option("addr", words.address, "loopback address of the web UI (default 127.0.0.1:8095)")
       ->type_name("HOST:PORT");
 }
 
@@ -76,36 +73,24 @@ int serve(const viz::VizorOptions& options) {
 
 }  // namespace
 
-Manual vizor_lessons_manual() {
-  LessonWords words;
-  CLI::App app;
-  declare(app, words);
-  return {.name = "lessons",
-          .summary = "learn Raft in five short lessons on a simulated cluster",
-          .text =
-              "Starts the web UI with a simulated three-node cluster. Stop the leader, "
-              "partition it or write to it, and see what happens. The lessons need no "
-              "network, nodes or files.",
-          .flags = flag_texts(app),
-          .of_its_own = true,
-          .examples = "graftd vizor lessons"};
-}
-
-int vizor_lessons_main(std::vector<std::string> arguments) {
-  LessonWords words;
-  CLI::App app;
-  declare(app, words);
-  const Parsed parsed = parse(app, arguments);
-  if (parsed.help) {
-    const Manual vizor{.name = "vizor", .summary = {}, .commands = {vizor_lessons_manual()}};
-    std::cout << help_text(vizor, {"lessons"});
-    return 0;
-  }
-  if (!parsed.positionals.empty()) {
-    throw BadUsage("unexpected argument \"" + parsed.positionals.front() +
-                   "\": vizor lessons takes only flags");
-  }
-  return serve(options_of(words));
+void add_lessons_command(CliCommand& vizor) {
+  CliCommand& command = vizor.add_command(
+      {.name = "lessons",
+       .summary = "learn Raft in five short lessons on a simulated cluster",
+       .text = "Starts the web UI with a simulated three-node cluster. Stop the leader, "
+               "partition it or write to it, and see what happens. The lessons need no "
+               "network, nodes or files.",
+       .standalone = true,
+       .examples = "graftd vizor lessons"});
+  LessonWords& words = command.make_state<LessonWords>();
+  declare(command, words);
+  command.set_action([&words](const Invocation& call) {
+    if (!call.operands.empty()) {
+      throw BadUsage("unexpected argument \"" + call.operands.front() +
+                     "\": vizor lessons takes only flags");
+    }
+    return serve(options_of(words));
+  });
 }
 
 }  // namespace graftd

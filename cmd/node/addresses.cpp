@@ -1,10 +1,10 @@
 #include "cmd/node/addresses.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/loopback.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <variant>
 

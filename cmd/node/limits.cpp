@@ -1,7 +1,7 @@
 #include "cmd/node/limits.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/subcommands.hpp"
 
 #include <algorithm>
 #include <array>

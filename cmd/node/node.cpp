@@ -115,24 +115,16 @@ int run_node(const NodeOptions& wanted) {
 
 }  // namespace
 
-int node_main(std::vector<std::string> arguments) {
-  outlive_hangups();
-  const bool only_checks = !arguments.empty() && arguments.front() == "check";
-  if (only_checks) {
-    arguments.erase(arguments.begin());
-  }
-  const NodeOptions options =
-      parse_node_options(std::move(arguments),
-                         process_environment,
-                         only_checks ? NodeCommand::check : NodeCommand::run);
-  if (options.help) {
-    std::cout << help_text(node_manual(), {only_checks ? "check" : ""});
-    return 0;
-  }
-  if (only_checks) {
+void add_node_command(CliCommand& graftd) {
+  const auto run = [](const NodeOptions& options, const Invocation&) {
+    outlive_hangups();
+    return run_node(options);
+  };
+  const auto check = [](const NodeOptions& options, const Invocation&) {
+    outlive_hangups();
     return check_node(options);
-  }
-  return run_node(options);
+  };
+  declare_node(graftd, run, check);
 }
 
 event::NodeStart start_event(const NodeOptions& options) {

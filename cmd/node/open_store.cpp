@@ -1,12 +1,12 @@
 #include "cmd/node/open_store.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/bootstrap.hpp"
 #include "cmd/node/membership.hpp"
 #include "cmd/node/process.hpp"
-#include "cmd/subcommands.hpp"
 #include "core/kv/command.hpp"
 #include "core/replica/replica.hpp"
 

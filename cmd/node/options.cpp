@@ -1,16 +1,13 @@
 #include "cmd/node/options.hpp"
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/limits.hpp"
 #include "cmd/node/open_store.hpp"
-#include "cmd/subcommands.hpp"
 #include "net/url_userinfo.hpp"
-
-#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <array>
@@ -25,7 +22,89 @@ constexpr std::size_t id_bytes_max = 64;
 constexpr std::size_t http_threads_max = 64;
 constexpr std::int64_t heartbeats_per_election_min = 3;
 
-// What was written for a flag, before it means anything.
+struct NodeFlag {
+  const char* name;
+  const char* value;  // The placeholder in the help.
+  const char* help;
+};
+
+// The flags with a value, except for the limits in limits.cpp.
+constexpr NodeFlag text_flags[] = {
+    {"data-dir", "DIR", "the data directory; the DATA-DIR argument takes precedence"},
+    {"id", "NAME", "name of this node, unique in its cluster and stored in the data directory"},
+    {"haddr",
+     "HOST:PORT",
+     "client address, for HTTP and gRPC (default 127.0.0.1:11000; with -certs or -insecure, port "
+     "11000 on all interfaces)"},
+    {"http-threads",
+     "N",
+     "threads that serve HTTP in addition to the main thread, 0 to 64 (default: a quarter of the "
+     "cores, at most 4)"},
+    {"raddr",
+     "HOST:PORT",
+     "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
+     "-insecure, port 12000 on the local IPv4 address used to reach -join, or else on the first "
+     "local IPv4 address)"},
+    {"join",
+     "HOST:PORT,...",
+     "join the cluster of the members at these client addresses (default: bootstrap a new "
+     "cluster)"},
+    {"peers",
+     "HOST:PORT,...",
+     "client addresses of all initial members, including this one, identical on every node; one "
+     "bootstraps the cluster and the others join it"},
+    {"certs",
+     "DIR",
+     "enable TLS on both ports, using this node's directory from `graftd cert new`; with "
+     "-insecure, also allow plaintext connections in both directions"},
+    {"join-timeout", "TIME", "how long to keep trying to join a cluster (default 20s)"},
+    {"vizor",
+     "URL",
+     "send events to vizor (the web UI) at http://host:8090 or https://NAME:TOKEN@host:8090"},
+    {"events",
+     "FILE",
+     "write events to FILE, or to standard output if FILE is -; SIGHUP reopens the file (default: "
+     "no events are written)"},
+    {"trace",
+     "off|core|full",
+     "which events go to -events and -vizor: off, core, or full, which includes every Raft message "
+     "(default core)"},
+    {"preset",
+     "normal|slow-motion",
+     "normal, or slow-motion for teaching: elections after 5 to 10 s, and -trace full"},
+    {"election-timeout",
+     "TIME",
+     "start an election after a random time between TIME and twice TIME without a leader (default "
+     "500ms)"},
+    {"heartbeat", "TIME", "interval between the leader's heartbeats (default 100ms)"},
+    {"remove-unreachable-after",
+     "TIME",
+     "remove a voter that has been unreachable for TIME, if the other voters form a quorum without "
+     "it (default: never)"},
+    {"disk-stall-timeout",
+     "TIME",
+     "step down as leader if a disk write takes longer than TIME and a quorum of the other members "
+     "is faster (default 1.5s)"},
+    {"snapshot-interval",
+     "TIME",
+     "how often to check whether -snapshot-threshold has been reached (default 2m)"},
+    {"log-level",
+     "trace|debug|info|warn|error",
+     "minimum level of the log on standard error: trace, debug, info, warn or error (default "
+     "info)"},
+    {"log-format",
+     "text|json",
+     "text, or json for one object per line with one key per field (default text)"},
+};
+
+constexpr const char* node_examples =
+    "graftd node -id node0 ~/node0\n"
+    "graftd node -id node1 -insecure -join node0:11000 ~/node1\n"
+    "graftd node -id node2 -haddr 127.0.0.1:11002 -raddr 127.0.0.1:12002 \\\n"
+    "    -join 127.0.0.1:11000 /tmp/node2";
+
+// The flags as text. options_of() converts them only after parsing, because they must be applied in
+// a fixed order: the preset, then the legacy variables, then single flags.
 struct Words {
   std::map<std::string, std::string> flags;
   std::vector<std::string> hosts;
@@ -43,46 +122,44 @@ struct Words {
   }
 };
 
-void declare(CLI::App& app, Words& words) {
-  app.set_help_flag();
-  for (const NodeFlag& flag : node_flags()) {
-    app.add_option("--" + std::string(flag.name), words.flags[flag.name], flag.help)
-        ->type_name(flag.value);
+void declare(CliCommand& command, Words& words) {
+  command.config_option(
+      "read flags from FILE, one name = value per line, without dashes; the command line and the "
+      "environment take precedence");
+  for (const NodeFlag& flag : text_flags) {
+    command.option(flag.name, words.flags[flag.name], flag.help)->type_name(flag.value);
   }
-  app.add_option("--host",
-                 words.hosts,
-                 "allow browsers to reach this node by this DNS name; IP addresses and names "
-                 "without a dot are always allowed (repeatable)")
+  command
+      .option("host",
+              words.hosts,
+              "allow browsers to reach this node by this DNS name; IP addresses and names "
+              "without a dot are always allowed (repeatable)")
       ->type_name("NAME");
-  app.add_flag(
-      "--chaos", words.chaos, "accept fault injection over HTTP from `graftd chaos -on node:...`");
-  app.add_flag("--insecure",
+  command.flag(
+      "chaos", words.chaos, "accept fault injection over HTTP from `graftd chaos -on node:...`");
+  command.flag("insecure",
                words.insecure,
                "accept remote connections without TLS; for trusted networks only");
-  app.add_flag("--client-cert-auth",
+  command.flag("client-cert-auth",
                words.client_cert_auth,
                "with -certs: reject TLS handshakes without a client certificate, including those "
                "of health probes and clients that use a token");
-  app.add_flag("--learner",
+  command.flag("learner",
                words.learner,
                "with -join: join as a learner and remain one until promoted manually");
-  app.add_flag("--force-new-cluster",
+  command.flag("force-new-cluster",
                words.force_new_cluster,
                "after a permanent loss of quorum, start a new single-node cluster from DATA-DIR; "
                "writes that only the other nodes had are lost");
-  app.add_option("--bump-revision",
-                 words.flags["bump-revision"],
-                 "with -force-new-cluster: advance the revision by N (default: to the current time "
-                 "in microseconds)")
+  command
+      .option("bump-revision",
+              words.flags["bump-revision"],
+              "with -force-new-cluster: advance the revision by N (default: to the current time "
+              "in microseconds)")
       ->type_name("N");
   for (const NodeLimit& limit : node_limits()) {
-    app.add_option("--" + std::string(limit.flag), words.flags[limit.flag], help_of(limit))
-        ->type_name("N");
+    command.option(limit.flag, words.flags[limit.flag], help_of(limit))->type_name("N");
   }
-}
-
-void declare_for_check(CLI::App& app, Words& words) {
-  app.add_flag("--json", words.json, "print the results as JSON, one object per line");
 }
 
 NodeId parse_id(const Words& words) {
@@ -337,41 +414,34 @@ NodeOptions options_of(const Words& words, const Environment& environment) {
 
 }  // namespace
 
-NodeOptions parse_node_options(std::vector<std::string> arguments,
-                               const Environment& environment,
-                               NodeCommand command) {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  if (command == NodeCommand::check) {
-    declare_for_check(app, words);
-  }
-  Parsed parsed = parse(app, arguments, environment);
-  if (parsed.help) {
-    NodeOptions options;
-    options.help = true;
-    return options;
-  }
-  words.positionals = std::move(parsed.positionals);
-  try {
-    return options_of(words, environment);
-  } catch (const BadUsage& error) {
-    throw BadUsage(error.what() + origin_in_file(error.what(), parsed.places));
-  }
-}
-
-std::vector<FlagText> node_flag_texts() {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  return flag_texts(app);
-}
-
-std::vector<FlagText> check_flag_texts() {
-  Words words;
-  CLI::App app;
-  declare_for_check(app, words);
-  return flag_texts(app);
+void declare_node(CliCommand& graftd,
+                  OptionsHandler<NodeOptions> run,
+                  OptionsHandler<NodeOptions> check) {
+  CliCommand& node = graftd.add_command(
+      {.name = "node",
+       .operands = "-id ID [flags] DATA-DIR",
+       .summary = "run a member of the Raft-replicated key-value store",
+       .notes = {{"Settings",
+                  "every flag can also be set in the environment (GRAFTD_HADDR for -haddr) or in "
+                  "the -config file (haddr = 0.0.0.0:11000). The command line takes precedence, "
+                  "then the environment. Sizes are in bytes, or have the suffix KiB, MiB or GiB."}},
+       .examples = node_examples,
+       .has_own_operands = true});
+  Words& words = node.make_state<Words>();
+  declare(node, words);
+  const auto action_for = [&words](OptionsHandler<NodeOptions> handler) {
+    return [&words, handler = std::move(handler)](const Invocation& call) {
+      words.positionals = call.operands;
+      return handler(options_of(words, call.environment), call);
+    };
+  };
+  node.set_action(action_for(std::move(run)));
+  node.add_command({.name = "check",
+                    .operands = "-id ID [flags] DATA-DIR",
+                    .summary = "run preflight checks without starting the node",
+                    .examples = "graftd node check -id node0 ~/node0"},
+                   action_for(std::move(check)))
+      .json_flag(words.json, "print the results as JSON, one object per line");
 }
 
 }  // namespace graftd

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command_spec.hpp"
 #include "cmd/logging/log.hpp"
 #include "core/host_port.hpp"
 #include "core/replica/options.hpp"
@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -25,7 +24,6 @@ struct SeedSettings {
 
 // All that `graftd node` was told: flags, then environment, then defaults; checked.
 struct NodeOptions {
-  bool help = false;  // print the help, nothing else
   bool json = false;  // of a check: an object a line
   NodeId id;          // empty only with force_new_cluster: the directory knows it
   HostPort http_listen = {"127.0.0.1", 11000};
@@ -69,24 +67,10 @@ struct NodeOptions {
   std::vector<std::string> warnings;
 };
 
-// A flag of `graftd node` with a value that is text for now; limits are in cmd/node/limits.hpp.
-struct NodeFlag {
-  const char* name;   // without its dash
-  const char* value;  // as FlagText::value (cmd/command_spec.hpp)
-  const char* help;
-};
-
-std::span<const NodeFlag> node_flags();
-
-enum class NodeCommand : std::uint8_t { run, check };
-
-// Throws BadUsage.
-NodeOptions parse_node_options(std::vector<std::string> arguments,
-                               const Environment& environment,
-                               NodeCommand command = NodeCommand::run);
-
-std::vector<FlagText> node_flag_texts();
-// That only `graftd node check` knows.
-std::vector<FlagText> check_flag_texts();
+// Adds `node` and `node check` to the command tree. After the options are validated, the first runs
+// `run` and the second `check`.
+void declare_node(CliCommand& graftd,
+                  OptionsHandler<NodeOptions> run,
+                  OptionsHandler<NodeOptions> check);
 
 }  // namespace graftd

@@ -1,5 +1,5 @@
-#include "cmd/cli/arguments.hpp"
 #include "cmd/cli/backup_file.hpp"
+#include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/open_store.hpp"
@@ -11,7 +11,6 @@
 #include "store/state/state.hpp"
 #include "store/state/wipe.hpp"
 
-#include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 
 #include <iostream>
@@ -33,22 +32,24 @@ struct Words {
   bool json = false;
 };
 
-void declare(CLI::App& app, Words& words) {
-  app.set_help_flag();
-  app.add_option("--id", words.id, "name of the node; start it with the same -id")->type_name("ID");
-  app.add_option("--raddr",
-                 words.raft_address,
-                 "peer address of the node (default: the one it advertises when it starts)")
+void declare(CliCommand& command, Words& words) {
+  command.option("id", words.id, "name of the node; start it with the same -id")->type_name("ID");
+  command
+      .option("raddr",
+              words.raft_address,
+              "peer address of the node (default: the one it advertises when it starts)")
       ->type_name("HOST:PORT");
-  app.add_option("--haddr",
-                 words.http_address,
-                 "client address of the node (default: the one it advertises when it starts)")
+  command
+      .option("haddr",
+              words.http_address,
+              "client address of the node (default: the one it advertises when it starts)")
       ->type_name("HOST:PORT");
-  app.add_option("--bump-revision",
-                 words.bump_revision,
-                 "advance the revision by N (default: to the current time in microseconds)")
+  command
+      .option("bump-revision",
+              words.bump_revision,
+              "advance the revision by N (default: to the current time in microseconds)")
       ->type_name("N");
-  app.add_flag("--json", words.json, "print the result as one JSON object");
+  command.json_flag(words.json, "print the result as one JSON object");
 }
 
 std::string address_of(const char* flag, const std::string& text, std::uint16_t port_default) {
@@ -206,46 +207,37 @@ Restored restore(const std::string& path, const std::string& place, const Words&
   return {.head = std::move(head), .keys = keys, .revision = revision, .cluster = cluster};
 }
 
-}  // namespace
-
-int restore_main(std::vector<std::string> arguments) {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  const Parsed parsed = parse(app, arguments);
-  if (parsed.help) {
-    std::cout << help_text(restore_manual(), {});
-    return 0;
-  }
-  if (parsed.positionals.size() != 2 || words.id.empty()) {
+int run_restore(Words words, const std::vector<std::string>& operands) {
+  if (operands.size() != 2 || words.id.empty()) {
     throw BadUsage(
         "restore requires -id, a backup file and an empty directory: restore -id node0 "
         "store.backup ~/node0");
   }
   words.raft_address = address_of("-raddr", words.raft_address, 12000);
   words.http_address = address_of("-haddr", words.http_address, 11000);
-  const Restored restored = restore(parsed.positionals[0], parsed.positionals[1], words);
-  (words.json ? print_json : print_text)(restored, parsed.positionals[1], words);
+  const Restored restored = restore(operands[0], operands[1], words);
+  (words.json ? print_json : print_text)(restored, operands[1], words);
   warn_of_dropped_users(restored.head.dropped_users);
   return 0;
 }
 
-Manual restore_manual() {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  return {
-      .name = "restore",
-      .operands = "-id ID FILE DATA-DIR",
-      .summary = "create a new cluster from a backup",
-      .text =
-          "Writes the data directory of the new cluster's first node; other nodes then join it as "
-          "usual. The new cluster has its own cluster ID, so its members cannot mix with those of "
-          "the old one. FILE can also be an etcd snapshot from `etcdctl snapshot save`.",
-      .flags = flag_texts(app),
-      .examples =
-          "graftd client snapshot save store.backup\n"
-          "graftd restore -id node0 store.backup ~/node0"};
+}  // namespace
+
+void add_restore_command(CliCommand& graftd) {
+  CliCommand& command = graftd.add_command(
+      {.name = "restore",
+       .operands = "-id ID FILE DATA-DIR",
+       .summary = "create a new cluster from a backup",
+       .text =
+           "Writes the data directory of the new cluster's first node; other nodes then join it as "
+           "usual. The new cluster has its own cluster ID, so its members cannot mix with those of "
+           "the old one. FILE can also be an etcd snapshot from `etcdctl snapshot save`.",
+       .examples = "graftd client snapshot save store.backup\n"
+                   "graftd restore -id node0 store.backup ~/node0"});
+  Words& words = command.make_state<Words>();
+  declare(command, words);
+  command.set_action(
+      [&words](const Invocation& call) { return run_restore(words, call.operands); });
 }
 
 }  // namespace graftd

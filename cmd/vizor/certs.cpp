@@ -1,18 +1,10 @@
 #include "cmd/vizor/certs.hpp"
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/environment.hpp"
 #include "cmd/logging/log.hpp"
 #include "net/tls/certificates.hpp"
 
-#include <CLI/CLI.hpp>
-
 namespace graftd {
-
-void declare_credentials(CLI::App& app, CredentialWords& words) {
-  app.add_option("--certs", words.certs, certs_help)->type_name("DIR");
-  app.add_option("--token", words.token, token_help)->type_name("TOKEN");
-  app.add_option("--token-file", words.token_file, token_file_help)->type_name("FILE");
-}
 
 void take_credentials(const CredentialWords& words,
                       bool tolerates_plain,

@@ -3,11 +3,7 @@
 #include "cmd/cli/credentials.hpp"
 #include "viz/server/server.hpp"
 
-#include <CLI/App.hpp>
-
 namespace graftd {
-
-void declare_credentials(CLI::App& app, CredentialWords& words);
 
 // Has the ports of a vizor speak TLS, and its calls to nodes show what was named. Throws as
 // Certificates does.

@@ -1,11 +1,8 @@
 #include "cmd/vizor/check_compare.hpp"
 
-#include "cmd/cli/arguments.hpp"
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/command.hpp"
 #include "viz/check/check_files.hpp"
 #include "viz/compare/comparison.hpp"
-
-#include <CLI/CLI.hpp>
 
 #include <cerrno>
 #include <chrono>
@@ -25,18 +22,6 @@ void append_all(std::istream& stream, std::string& text) {
   if (!text.empty() && text.back() != '\n') {
     text += '\n';
   }
-}
-
-void declare(CLI::App& app, bool& json) {
-  app.set_help_flag();
-  app.add_flag("--json", json, "print the result as JSON");
-}
-
-std::vector<FlagText> flags_of_recorded() {
-  bool json = false;
-  CLI::App app;
-  declare(app, json);
-  return flag_texts(app);
 }
 
 void print_summary(const viz::Checker& checker,
@@ -72,38 +57,85 @@ viz::Comparison compare_texts(const std::string& one_text,
   return viz::compare(outline, outline_of_file(read_recorded({other}), other));
 }
 
-}  // namespace
-
-Manual check_manual() {
-  return {.name = "check",
-          .operands = "FILE...",
-          .summary = "check recorded events for violations of Raft's invariants",
-          .text =
-              "Each FILE contains one event per line, as written by `graftd node -events FILE` or "
-              "`graftd chaos sim -events FILE`, from any number of nodes and in any order; - is "
-              "standard input. All files are checked together as one run. The exit code is 1 if an "
-              "invariant is violated.",
-          .flags = flags_of_recorded(),
-          .of_its_own = true,
-          .examples = "graftd vizor check n1.ndjson n2.ndjson n3.ndjson"};
+int check_recorded(const std::vector<std::string>& files, bool json, std::ostream& out) {
+  if (files.empty()) {
+    throw BadUsage("check requires an event file, for example: graftd vizor check run.ndjson");
+  }
+  const std::string text = read_recorded(files);
+  const auto begin = std::chrono::steady_clock::now();
+  viz::Checker checker(true);
+  const viz::FileFigures figures = viz::check_lines(text, checker);
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
+  if (figures.events == 0) {
+    throw std::runtime_error("no events found in " + files.front() +
+                             "; vizor check expects the output of `graftd node -events FILE`");
+  }
+  if (json) {
+    out << viz::checks_json(checker, figures.events) << "\n";
+  } else {
+    print_summary(checker, figures, took.count(), out);
+  }
+  return checker.verdict() == viz::check::Verdict::violated ? 1 : 0;
 }
 
-Manual compare_manual() {
-  return {.name = "compare",
-          .operands = "RUN OTHER",
-          .summary = "compare two recorded runs",
-          .text =
-              "RUN and OTHER are event files, as for `graftd vizor check`. The output shows the "
-              "first difference in leaders, applied entries and roles; milestone times since the "
-              "first election; and statistics. A * marks each difference. The exit code is 1 "
-              "if leaders, entries or roles differ; times and statistics do not affect it.\nTo see "
-              "the comparison in the web UI, run `graftd vizor replay RUN "
-              "-compare OTHER`.",
-          .flags = flags_of_recorded(),
-          .of_its_own = true,
-          .examples =
-              "graftd chaos sim --seed 7 -events before.ndjson\n"
-              "graftd vizor compare before.ndjson after.ndjson"};
+int compare_recorded(const std::vector<std::string>& files, bool json, std::ostream& out) {
+  if (files.size() != 2) {
+    throw BadUsage(
+        "compare requires two event files, for example: graftd vizor compare before.ndjson "
+        "after.ndjson");
+  }
+  const std::string& one = files[0];
+  const std::string& other = files[1];
+  const viz::Comparison comparison = compare_texts(read_recorded({one}), one, other);
+  out << (json ? viz::comparison_json(comparison, one, other) + "\n"
+               : viz::comparison_table(comparison, one, other));
+  return comparison.same_histories ? 0 : 1;
+}
+
+// Declares -json on `command`, and makes `run` its action.
+void set_report_action(CliCommand& command,
+                       int (*run)(const std::vector<std::string>& files,
+                                  bool json,
+                                  std::ostream& out)) {
+  bool& json = command.make_state<bool>();
+  command.json_flag(json, "print the result as JSON");
+  command.set_action(
+      [&json, run](const Invocation& call) { return run(call.operands, json, call.streams.out); });
+}
+
+}  // namespace
+
+void add_check_command(CliCommand& vizor) {
+  CliCommand& command = vizor.add_command(
+      {.name = "check",
+       .operands = "FILE...",
+       .summary = "check recorded events for violations of Raft's invariants",
+       .text =
+           "Each FILE contains one event per line, as written by `graftd node -events FILE` or "
+           "`graftd chaos sim -events FILE`, from any number of nodes and in any order; - is "
+           "standard input. All files are checked together as one run. The exit code is 1 if an "
+           "invariant is violated.",
+       .standalone = true,
+       .examples = "graftd vizor check n1.ndjson n2.ndjson n3.ndjson"});
+  set_report_action(command, check_recorded);
+}
+
+void add_compare_command(CliCommand& vizor) {
+  CliCommand& command = vizor.add_command(
+      {.name = "compare",
+       .operands = "RUN OTHER",
+       .summary = "compare two recorded runs",
+       .text =
+           "RUN and OTHER are event files, as for `graftd vizor check`. The output shows the "
+           "first difference in leaders, applied entries and roles; milestone times since the "
+           "first election; and statistics. A * marks each difference. The exit code is 1 "
+           "if leaders, entries or roles differ; times and statistics do not affect it.\nTo see "
+           "the comparison in the web UI, run `graftd vizor replay RUN "
+           "-compare OTHER`.",
+       .standalone = true,
+       .examples = "graftd chaos sim --seed 7 -events before.ndjson\n"
+                   "graftd vizor compare before.ndjson after.ndjson"});
+  set_report_action(command, compare_recorded);
 }
 
 std::string read_recorded(const std::vector<std::string>& files) {
@@ -124,57 +156,6 @@ std::string read_recorded(const std::vector<std::string>& files) {
     append_all(stream, text);
   }
   return text;
-}
-
-int check_recorded(const std::vector<std::string>& arguments, std::ostream& out) {
-  bool json = false;
-  CLI::App app;
-  declare(app, json);
-  const Parsed parsed = parse(app, arguments);
-  if (parsed.help) {
-    out << help_text(vizor_manual(), {"check"});
-    return 0;
-  }
-  if (parsed.positionals.empty()) {
-    throw BadUsage("check requires an event file, for example: graftd vizor check run.ndjson");
-  }
-  const std::string text = read_recorded(parsed.positionals);
-  const auto begin = std::chrono::steady_clock::now();
-  viz::Checker checker(true);
-  const viz::FileFigures figures = viz::check_lines(text, checker);
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-  if (figures.events == 0) {
-    throw std::runtime_error("no events found in " + parsed.positionals.front() +
-                             "; vizor check expects the output of `graftd node -events FILE`");
-  }
-  if (json) {
-    out << viz::checks_json(checker, figures.events) << "\n";
-  } else {
-    print_summary(checker, figures, took.count(), out);
-  }
-  return checker.verdict() == viz::check::Verdict::violated ? 1 : 0;
-}
-
-int compare_recorded(const std::vector<std::string>& arguments, std::ostream& out) {
-  bool json = false;
-  CLI::App app;
-  declare(app, json);
-  const Parsed parsed = parse(app, arguments);
-  if (parsed.help) {
-    out << help_text(vizor_manual(), {"compare"});
-    return 0;
-  }
-  if (parsed.positionals.size() != 2) {
-    throw BadUsage(
-        "compare requires two event files, for example: graftd vizor compare before.ndjson "
-        "after.ndjson");
-  }
-  const std::string& one = parsed.positionals[0];
-  const std::string& other = parsed.positionals[1];
-  const viz::Comparison comparison = compare_texts(read_recorded({one}), one, other);
-  out << (json ? viz::comparison_json(comparison, one, other) + "\n"
-               : viz::comparison_table(comparison, one, other));
-  return comparison.same_histories ? 0 : 1;
 }
 
 std::string comparison_with(const std::string& text,

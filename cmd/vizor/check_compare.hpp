@@ -1,28 +1,22 @@
 #pragma once
 
-#include "cmd/command_spec.hpp"
-
-#include <ostream>
 #include <string>
 #include <vector>
 
 namespace graftd {
 
+class CliCommand;
+
 // All that is in these files, one after the other; "-" is the standard input. Throws
 // std::runtime_error that says which file cannot be read and why.
 std::string read_recorded(const std::vector<std::string>& files);
 
-// `graftd vizor check FILE...`: checks recorded events. Returns the exit code: 1 when a property is
-// violated or nothing could be checked. Throws BadUsage, and std::runtime_error when a file cannot
-// be read.
-int check_recorded(const std::vector<std::string>& arguments, std::ostream& out);
+// Adds `vizor check`, which checks recorded events and exits with 1 if an invariant is violated.
+void add_check_command(CliCommand& vizor);
 
-// `graftd vizor compare RUN OTHER`: two recorded runs side by side. Returns the exit code: 1 when
-// their histories differ. Throws BadUsage, and std::runtime_error when a file cannot be read.
-int compare_recorded(const std::vector<std::string>& arguments, std::ostream& out);
-
-Manual check_manual();
-Manual compare_manual();
+// Adds `vizor compare`, which compares two recorded runs and exits with 1 if their histories
+// differ.
+void add_compare_command(CliCommand& vizor);
 
 // Two files as the page shows them, JSON; the first one's text is at hand.
 std::string comparison_with(const std::string& text,

@@ -1,6 +1,6 @@
 #include "cmd/vizor/docker_socket.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 
 #include <filesystem>
 

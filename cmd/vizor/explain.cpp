@@ -1,13 +1,11 @@
 #include "cmd/vizor/explain.hpp"
 
-#include "cmd/cli/arguments.hpp"
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/command.hpp"
+#include "cmd/cli/help_text.hpp"
 #include "core/json_writer.hpp"
 #include "viz/explain/logs.hpp"
 #include "viz/explain/summary.hpp"
 #include "viz/timeline/timeline.hpp"
-
-#include <CLI/CLI.hpp>
 
 #include <cerrno>
 #include <chrono>
@@ -27,12 +25,6 @@ constexpr const char* explain_examples =
     "graftd vizor explain node0.log node1.log node2.log\n"
     "kubectl logs -l app=etcd --prefix --tail=-1 | graftd vizor explain -\n"
     "journalctl -u consul -o json | graftd vizor explain -o json -";
-
-void declare(CLI::App& app, std::string& output) {
-  app.set_help_flag();
-  app.add_option("--o", output, "output format; json prints one line per incident")
-      ->type_name("text|json");
-}
 
 std::int64_t now_us() {
   return std::chrono::duration_cast<std::chrono::microseconds>(
@@ -154,44 +146,14 @@ void print_text(const Story& story, const viz::foreign::Logs& logs, std::ostream
   out << (checks.empty() ? "" : "\n" + wrapped(checks, 0, width));
 }
 
-}  // namespace
-
-Manual explain_manual() {
-  std::string output = "text";
-  CLI::App app;
-  declare(app, output);
-  return {.name = "explain",
-          .operands = "FILE...",
-          .summary = "report incidents from the logs of etcd, Consul, Nomad, Vault or graftd",
-          .text =
-              "Each FILE is the unmodified log of one or more members: plain text, gzip, or the "
-              "output of kubectl, docker, journalctl or a log collector. Use - for standard input. "
-              "Pass the logs of all members if you can.\n"
-              "Causes that are not proven are marked as likely. No data is sent anywhere.",
-          .flags = flag_texts(app),
-          .of_its_own = true,
-          .examples = explain_examples};
-}
-
-int explain_logs(const std::vector<std::string>& arguments, std::ostream& out) {
-  std::string output = "text";
-  CLI::App app;
-  declare(app, output);
-  const Parsed parsed = parse(app, arguments);
-  if (parsed.help) {
-    out << help_text(vizor_manual(), {"explain"});
-    return 0;
-  }
-  if (parsed.positionals.empty()) {
+int explain_logs(const std::vector<std::string>& files, bool json, std::ostream& out) {
+  if (files.empty()) {
     throw BadUsage(
         "explain requires log files, for example: graftd vizor explain node0.log node1.log "
         "node2.log");
   }
-  if (output != "text" && output != "json") {
-    throw BadUsage("-o: \"" + output + "\" is neither text nor json");
-  }
   viz::foreign::Logs logs({.now_us = now_us()});
-  const std::size_t unread = read_files(parsed.positionals, logs);
+  const std::size_t unread = read_files(files, logs);
   logs.finish();
   const Story story = story_of(logs);
   if (story.left_out > 0) {
@@ -199,12 +161,40 @@ int explain_logs(const std::vector<std::string>& arguments, std::ostream& out) {
               << " incidents; the logs have " << story.left_out
               << " older ones; pass a shorter time range to see them\n";
   }
-  if (output == "json") {
+  if (json) {
     print_json(story, out);
   } else {
     print_text(story, logs, out);
   }
   return unread == 0 ? 0 : 1;
+}
+
+}  // namespace
+
+void add_explain_command(CliCommand& vizor) {
+  CliCommand& command = vizor.add_command(
+      {.name = "explain",
+       .operands = "FILE...",
+       .summary = "report incidents from the logs of etcd, Consul, Nomad, Vault or graftd",
+       .text =
+           "Each FILE is the unmodified log of one or more members: plain text, gzip, or the "
+           "output of kubectl, docker, journalctl or a log collector. Use - for standard input. "
+           "Pass the logs of all members if you can.\n"
+           "Causes that are not proven are marked as likely. No data is sent anywhere.",
+       .standalone = true,
+       .examples = explain_examples});
+  bool& json = command.make_state<bool>();
+  const auto is_json = [](const std::string& flag, const std::string& format) {
+    if (format != "text" && format != "json") {
+      throw BadUsage(flag + ": \"" + format + "\" is neither text nor json");
+    }
+    return format == "json";
+  };
+  command.option("o", json, "output format; json prints one line per incident", is_json)
+      ->type_name("text|json");
+  command.set_action([&json](const Invocation& call) {
+    return explain_logs(call.operands, json, call.streams.out);
+  });
 }
 
 }  // namespace graftd

@@ -1,10 +1,10 @@
 #include "cmd/vizor/local_nodes.hpp"
 
 #include "cmd/chaos/subprocess.hpp"
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/config_file.hpp"
+#include "cmd/cli/environment.hpp"
 #include "cmd/cli/system_info.hpp"
-#include "cmd/subcommands.hpp"
 #include "core/host_port.hpp"
 #include "net/url_userinfo.hpp"
 
@@ -48,7 +48,7 @@ std::string value_of(const std::string& name, const ProcessWords& process) {
       return i + 1 < words.size() ? words[i + 1] : "";
     }
   }
-  const std::string variable = environment_twin(name) + "=";
+  const std::string variable = variable_for_flag(name) + "=";
   for (const std::string& one : process.environment) {
     if (one.starts_with(variable)) {
       return one.substr(variable.size());

@@ -1,6 +1,6 @@
 #include "cmd/vizor/tail_targets.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 
 #include <algorithm>
 #include <filesystem>

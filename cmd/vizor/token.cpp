@@ -1,7 +1,6 @@
 #include "cmd/vizor/token.hpp"
 
-#include "cmd/cli/arguments.hpp"
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/command.hpp"
 #include "net/password_hash.hpp"
 #include "viz/server/tokens.hpp"
 
@@ -94,33 +93,8 @@ void write_line(const std::string& file, const std::string& name, const std::str
   folder.sync();
 }
 
-}  // namespace
-
-Manual vizor_token_manual() {
-  return {
-      .name = "token",
-      .operands = "FILE NAME PERMISSION",
-      .summary = "create or revoke a token for the web UI or for sending events",
-      .notes =
-          {{"Permissions",
-            "`view` grants access to the web UI. `command` also allows fault injection and writes "
-            "from the UI. `ingest` allows only sending events. `revoke` deletes the token of "
-            "NAME; a new token also replaces the old one. The token is printed once, and FILE "
-            "stores its hash. A running vizor reloads FILE within a second."}},
-      .of_its_own = true,
-      .changes = true,
-      .examples =
-          "graftd vizor token vizor-tokens ada view\n"
-          "graftd vizor token vizor-tokens ada revoke"};
-}
-
-int change_token(const std::vector<std::string>& arguments, std::ostream& out) {
-  const Normalised parsed = normalise({}, arguments, process_environment);
-  if (parsed.help) {
-    out << help_text(vizor_manual(), {"token"});
-    return 0;
-  }
-  const std::vector<std::string>& words = parsed.positionals;
+int change_token(const Invocation& call) {
+  const std::vector<std::string>& words = call.operands;
   if (words.size() != 3 || (words[2] != "revoke" && !viz::read_right(words[2]))) {
     throw BadUsage(
         "token requires a file, a name and one of view, command, ingest, revoke, for example: "
@@ -136,11 +110,30 @@ int change_token(const std::vector<std::string>& arguments, std::ostream& out) {
   if (const std::optional<viz::Right> right = viz::read_right(words[2])) {
     const std::string secret = random_secret();
     write_line(words[0], name, viz::line_of({name, *right, sha256(secret)}));
-    out << secret << "\n";
+    call.streams.out << secret << "\n";
   } else {
     write_line(words[0], name, "");
   }
   return 0;
+}
+
+}  // namespace
+
+void add_token_command(CliCommand& vizor) {
+  vizor.add_command(
+      {.name = "token",
+       .operands = "FILE NAME PERMISSION",
+       .summary = "create or revoke a token for the web UI or for sending events",
+       .notes =
+           {{"Permissions",
+             "`view` grants access to the web UI. `command` also allows fault injection and writes "
+             "from the UI. `ingest` allows only sending events. `revoke` deletes the token of "
+             "NAME; a new token also replaces the old one. The token is printed once, and FILE "
+             "stores its hash. A running vizor reloads FILE within a second."}},
+       .standalone = true,
+       .examples = "graftd vizor token vizor-tokens ada view\n"
+                   "graftd vizor token vizor-tokens ada revoke"},
+      change_token);
 }
 
 }  // namespace graftd

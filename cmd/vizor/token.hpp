@@ -1,17 +1,10 @@
 #pragma once
 
-#include "cmd/command_spec.hpp"
-
-#include <iosfwd>
-#include <string>
-#include <vector>
-
 namespace graftd {
 
-// `graftd vizor token FILE NAME RIGHT`: makes, replaces or revokes one; its secret alone goes to
-// `out`. Returns the exit code. Throws BadUsage, and std::runtime_error about the file.
-int change_token(const std::vector<std::string>& arguments, std::ostream& out);
+class CliCommand;
 
-Manual vizor_token_manual();
+// Adds `vizor token`, which creates, replaces or revokes a token and prints only its secret.
+void add_token_command(CliCommand& vizor);
 
 }  // namespace graftd

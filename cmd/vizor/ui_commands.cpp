@@ -6,7 +6,6 @@
 #include "core/ensure.hpp"
 
 #include <exception>
-#include <optional>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -16,16 +15,14 @@ namespace {
 
 constexpr int exit_refused = 2;
 
-std::optional<std::string> no_environment(const std::string&) { return std::nullopt; }
-
 int run(const viz::CommandLine& line, std::ostream& said) {
   const std::vector<std::string> words(line.begin() + 1, line.end());
   if (line.front() == "client") {
     std::istringstream nothing;
-    return run_client(words, no_environment, {.in = nothing, .out = said, .err = said});
+    return run_client(words, empty_environment, {.in = nothing, .out = said, .err = said});
   }
   chaos::SystemHost host(chaos::call_http);
-  return chaos::run_chaos(words, no_environment, host, said, said);
+  return chaos::run_chaos(words, empty_environment, host, said, said);
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "cmd/vizor/vizor.hpp"
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/log_reopen.hpp"
 #include "cmd/cli/loopback.hpp"
@@ -17,7 +17,6 @@
 #include "cmd/vizor/ui_commands.hpp"
 #include "cmd/vizor/vizor_log.hpp"
 
-#include <CLI/CLI.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 
@@ -72,67 +71,67 @@ struct Words {
   CredentialWords credentials;
 };
 
-void declare(CLI::App& app, Words& words) {
-  app.set_help_flag();
-  app.add_option("--addr",
+void declare(CliCommand& command, Words& words) {
+  command.option("addr",
                  words.address,
                  "listen address (default 127.0.0.1:8090; with -certs or -insecure, port 8090 on "
                  "all interfaces)");
-  app.add_flag("--insecure",
+  command.flag("insecure",
                words.insecure,
                "accept remote connections without TLS; for trusted networks only");
-  app.add_option("--tokens",
-                 words.tokens,
-                 "require a token from this file, created with `graftd vizor token` (default with "
-                 "-certs: vizor-tokens in that directory)")
+  command
+      .option("tokens",
+              words.tokens,
+              "require a token from this file, created with `graftd vizor token` (default with "
+              "-certs: vizor-tokens in that directory)")
       ->type_name("FILE");
-  app.add_option(
-      "--assets", words.assets, "serve the web UI from this directory (for development)");
-  app.add_option("--host",
+  command.option("assets", words.assets, "serve the web UI from this directory (for development)");
+  command.option("host",
                  words.hosts,
                  "allow browsers to reach vizor under this domain name; IP addresses and names "
                  "without a dot are always allowed (repeatable)");
-  app.add_option("--docker",
-                 words.docker,
-                 "collect the logs of labeled containers from the engine at this socket; without a "
-                 "value, use DOCKER_HOST or the usual socket paths")
-      ->expected(0, 1);
-  app.add_flag(
-      "--docker-all", words.docker_all, "collect the logs of all containers, labeled or not");
-  app.add_option("--docker-prefix",
+  make_value_optional(command.option(
+      "docker",
+      words.docker,
+      "collect the logs of labeled containers from the engine at this socket; without a "
+      "value, use DOCKER_HOST or the usual socket paths"));
+  command.flag(
+      "docker-all", words.docker_all, "collect the logs of all containers, labeled or not");
+  command.option("docker-prefix",
                  words.docker_prefix,
                  "prefix of the container label PREFIX.logs.NAME=stdout (default aliyun)");
-  app.add_option(
-         "--beats",
-         words.beats,
-         "listen for Beats agents (Lumberjack 2) on this address; without a value, on port 5044")
-      ->expected(0, 1);
-  app.add_option("--tail",
+  make_value_optional(command.option(
+      "beats",
+      words.beats,
+      "listen for Beats agents (Lumberjack 2) on this address; without a value, on port 5044"));
+  command.option("tail",
                  words.tails,
                  "[NODE=]FILE: follow this file from its beginning, even if it is rotated, "
                  "truncated or created later; lines without a node name are attributed to NODE "
                  "(default: the file name); - is standard input (repeatable)");
-  app.add_option(
-      "--store", words.store, "persist events in this directory and reload them after a restart");
-  app.add_option("--store-mb", words.store_mb, "size limit of -store, in MiB (default 2048)");
-  app.add_option("--store-age", words.store_age, "retention period of -store (default 24h)");
-  app.add_option("--compare",
+  command.option(
+      "store", words.store, "persist events in this directory and reload them after a restart");
+  command.option("store-mb", words.store_mb, "size limit of -store, in MiB (default 2048)");
+  command.option("store-age", words.store_age, "retention period of -store (default 24h)");
+  command.option("compare",
                  words.compare,
                  "with replay: compare with this recorded run (see graftd vizor compare)");
-  app.add_flag("--allow-chaos",
+  command.flag("allow-chaos",
                words.allow_chaos,
                "allow the web UI to kill, pause, partition and delay nodes and to write keys; "
                "requires -certs or a loopback -addr");
-  app.add_option("--nodes",
-                 words.nodes,
-                 "with -allow-chaos: the nodes that the web UI may control (default: local nodes "
-                 "run by the current user that send events to this vizor)")
+  command
+      .option("nodes",
+              words.nodes,
+              "with -allow-chaos: the nodes that the web UI may control (default: local nodes "
+              "run by the current user that send events to this vizor)")
       ->type_name("HOST:PORT,...");
-  app.add_option("--log-format",
-                 words.log_format,
-                 "format of the log on standard error: text or json (default text)")
+  command
+      .option("log-format",
+              words.log_format,
+              "format of the log on standard error: text or json (default text)")
       ->type_name("text|json");
-  declare_credentials(app, words.credentials);
+  declare_credentials(command, words.credentials);
 }
 
 void check_assets(const std::string& directory) {
@@ -307,31 +306,16 @@ int serve(const VizorCommand& command) {
   return 0;
 }
 
-}  // namespace
-
-VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
-                                 const Environment& environment) {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  const Parsed parsed = parse(app, arguments, environment);
-  VizorCommand command{.help = parsed.help, .options = {}};
-  if (command.help) {
-    const std::string first = parsed.positionals.empty() ? "serve" : parsed.positionals.front();
-    if (const std::string fault = fault_of_path(vizor_manual(), {first}); !fault.empty()) {
-      throw BadUsage(fault);
-    }
-    return command;
-  }
-  if (!parsed.positionals.empty() && parsed.positionals.front() == "replay") {
-    command.replay.assign(parsed.positionals.begin() + 1, parsed.positionals.end());
+VizorCommand validate(const Words& words, const Invocation& call) {
+  VizorCommand command;
+  if (call.command.get_name() == "replay") {
+    command.replay = call.operands;
     if (command.replay.empty()) {
       throw BadUsage("replay requires an event file, for example: graftd vizor replay run.ndjson");
     }
-  } else if (parsed.positionals.size() > 1 ||
-             (parsed.positionals.size() == 1 && parsed.positionals.front() != "serve")) {
-    throw BadUsage("unknown command \"" + parsed.positionals.front() +
-                   "\"; use serve, replay, explain, check, compare, token or lessons");
+  } else if (!call.operands.empty()) {
+    throw BadUsage("unexpected argument \"" + call.operands.front() +
+                   "\"; vizor serve takes only flags");
   }
   require_certs_for("-nodes", words.nodes, words.credentials.certs);
   command.credentials = words.credentials;
@@ -349,55 +333,44 @@ VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
   if (!command.replay.empty() && !words.tails.empty()) {
     throw BadUsage("-tail: cannot be used with replay; follow files with vizor serve");
   }
-  read_ways(words, environment, command.options);
+  read_ways(words, call.environment, command.options);
   read_access(words, command.options);
   read_chaos(words, command);
   return command;
 }
 
-Manual vizor_manual() {
-  Words words;
-  CLI::App app;
-  declare(app, words);
-  return {.name = "vizor",
-          .operands = "[COMMAND] [flags]",
-          .summary = "web UI: collect, check and visualize the nodes' events",
-          .flags = flag_texts(app),
-          .notes = {{"Event sources", ways_in}},
-          .examples = examples,
-          .commands = {{.name = "serve",
-                        .summary = "show live events (the default command)",
-                        .examples = examples},
-                       {.name = "replay",
-                        .operands = "FILE...",
-                        .summary = "show a recorded run; - is standard input",
-                        .examples = "graftd vizor replay run.ndjson"},
-                       explain_manual(),
-                       check_manual(),
-                       compare_manual(),
-                       vizor_token_manual()}};
+}  // namespace
+
+CliCommand& declare_vizor(CliCommand& graftd, OptionsHandler<VizorCommand> handler) {
+  CliCommand& vizor =
+      graftd.add_command({.name = "vizor",
+                          .operands = "[COMMAND] [flags]",
+                          .summary = "web UI: collect, check and visualize the nodes' events",
+                          .notes = {{"Event sources", ways_in}},
+                          .examples = examples});
+  Words& words = vizor.make_state<Words>();
+  declare(vizor, words);
+  vizor.set_action([&words, handler = std::move(handler)](const Invocation& call) {
+    return handler(validate(words, call), call);
+  });
+  vizor.add_command(
+      {.name = "serve", .summary = "show live events (the default command)", .examples = examples});
+  vizor.add_command({.name = "replay",
+                     .operands = "FILE...",
+                     .summary = "show a recorded run; - is standard input",
+                     .examples = "graftd vizor replay run.ndjson"});
+  add_explain_command(vizor);
+  add_check_command(vizor);
+  add_compare_command(vizor);
+  add_token_command(vizor);
+  return vizor;
 }
 
-int vizor_main(std::vector<std::string> arguments) {
-  if (!arguments.empty() && arguments.front() == "explain") {
-    return explain_logs({arguments.begin() + 1, arguments.end()}, std::cout);
-  }
-  if (!arguments.empty() && arguments.front() == "check") {
-    return check_recorded({arguments.begin() + 1, arguments.end()}, std::cout);
-  }
-  if (!arguments.empty() && arguments.front() == "compare") {
-    return compare_recorded({arguments.begin() + 1, arguments.end()}, std::cout);
-  }
-  if (!arguments.empty() && arguments.front() == "token") {
-    return change_token({arguments.begin() + 1, arguments.end()}, std::cout);
-  }
-  outlive_hangups();
-  const VizorCommand command = parse_vizor_options(arguments);
-  if (command.help) {
-    std::cout << help_text(vizor_manual(), arguments);
-    return 0;
-  }
-  return serve(command);
+CliCommand& add_vizor_command(CliCommand& graftd) {
+  return declare_vizor(graftd, [](const VizorCommand& command, const Invocation&) {
+    outlive_hangups();
+    return serve(command);
+  });
 }
 
 }  // namespace graftd

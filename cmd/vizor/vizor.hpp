@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/cli/arguments.hpp"
+#include "cmd/cli/command_spec.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/logging/log_line.hpp"
 #include "viz/server/server.hpp"
@@ -11,7 +11,6 @@
 namespace graftd {
 
 struct VizorCommand {
-  bool help = false;
   viz::VizorOptions options;
   // Files of recorded events to show instead of live ones.
   std::vector<std::string> replay;
@@ -22,8 +21,7 @@ struct VizorCommand {
   LogFormat log_format = LogFormat::text;
 };
 
-// The words after `graftd vizor`. Throws BadUsage.
-VizorCommand parse_vizor_options(const std::vector<std::string>& arguments,
-                                 const Environment& environment = process_environment);
+// Adds `vizor` and its subcommands to the command tree. `serve` and `replay` run `handler`.
+CliCommand& declare_vizor(CliCommand& graftd, OptionsHandler<VizorCommand> handler);
 
 }  // namespace graftd

@@ -1,4 +1,4 @@
-"""Wrong command lines of people who come from elsewhere, and the right one that each is told."""
+"""Hints for typos and for the commands and flags of other products."""
 
 import json
 import os
@@ -11,71 +11,53 @@ import unittest
 from client_test import Server, ask
 from harness import Cluster, Ports, clean_environment, graftd, run_client, run_graftd, wait_until
 
-# What is typed behind "graftd", and what it answers: the line to type instead.
+# The arguments of graftd, and the command or flag that the error suggests.
 LINES = [
-    # typing errors
-    ("ndoe -id node0 /tmp/a", "graftd node -id node0 /tmp/a"),
-    ("clinet put a b", "graftd client put a b"),
-    ("client stauts", "graftd client status"),
-    ("client get user -timout 2s", "graftd client get user -timeout 2s"),
-    ("vizor replya run.ndjson", "graftd vizor replay run.ndjson"),
-    ("vizor check -jsn run.ndjson", "graftd vizor check -json run.ndjson"),
-    # What changes something is not led to by a word that is only similar, nor is its like.
-    ("chaos dealy 10ms", "graftd chaos delay --help"),
-    ("client putt a b", "graftd client put --help"),
-    ("client members remvoe node2", "graftd client members remove --help"),
-    ("client remove user", "graftd client members remove --help"),
-    ("client auth enable", "graftd client --help"),
-    ("leave", "graftd --help"),
-    # the program was left out, or comes too late
-    ("put a b", "graftd client put a b"),
-    ("members remove node2", "graftd client members remove node2"),
-    ("-id node0 /tmp/a", "graftd node -id node0 /tmp/a"),
-    ("-endpoints a:1 client get k", "graftd client -endpoints a:1 get k"),
-    ("-endpoints a:1 get k", "graftd client -endpoints a:1 get k"),
-    # addresses, times
-    ("client -endpoints a:1, b:2 get k", "graftd client -endpoints a:1,b:2 get k"),
-    ("client -t 2s get a", "graftd client -timeout 2s get a"),
-    ("vizor -port 32091", "graftd vizor -addr :32091"),
-    ("node -id x -port 11001 /tmp/x", "graftd node -id x -haddr :11001 /tmp/x"),
+    # Typos
+    ("ndoe -id node0 /tmp/a", "`graftd node`"),
+    ("clinet put a b", "`graftd client`"),
+    ("client stauts", "`graftd client status`"),
+    ("client get user -timout 2s", "-timeout"),
+    ("vizor replya run.ndjson", "`graftd vizor replay`"),
+    ("vizor check -jsn run.ndjson", "-json"),
+    ("chaos dealy 10ms", "`graftd chaos delay`"),
+    ("client putt a b", "`graftd client put`"),
+    ("client members remvoe node2", "`graftd client members remove`"),
+    # The program is missing
+    ("put a b", "`graftd client put`"),
+    ("members remove node2", "`graftd client members`"),
+    # Addresses and times
+    ("client -t 2s get a", "-timeout"),
+    ("vizor -port 32091", "-addr :PORT"),
+    ("node -id x -port 11001 /tmp/x", "-haddr :PORT"),
     # etcd
-    ("client member list", "graftd client members"),
-    ("client endpoint status", "graftd client status"),
-    ("client endpoint health --endpoint=a:1", "graftd client status -endpoints=a:1"),
-    ("client move-leader node1", "graftd client leader transfer node1"),
-    ("client get a -w json", "graftd client get a -o json"),
-    ("client get a --write-out=json", "graftd client get a -o=json"),
-    ("node --name x --data-dir /tmp/x", "graftd node -id x --data-dir /tmp/x"),
-    ("node --name=x --data-dir=/tmp/x", "graftd node -id=x --data-dir=/tmp/x"),
-    ("node -id x --listen-peer-urls a:1 /tmp/x", "graftd node -id x -raddr a:1 /tmp/x"),
-    ("client member add node5 --peer-urls=http://10.0.0.5:12000",
-     "graftd client members add node5 http://10.0.0.5:12000"),
-    ("client get --rev 7 a", "graftd client get -revision 7 a"),
-    ("client kv list a/", "graftd client ls a/"),
-    ("client subscribe a", "graftd client watch a"),
-    ("client snapshot restore x", "graftd client snapshot --help"),
+    ("client member list", "`graftd client members`"),
+    ("client endpoint status", "`graftd client status`"),
+    ("client status --endpoint=a:1", "-endpoints"),
+    ("client move-leader node1", "`graftd client leader transfer`"),
+    ("client get a --write-out=json", "-o"),
+    ("node --name x --data-dir /tmp/x", "-id"),
+    ("node -id x --listen-peer-urls a:1 /tmp/x", "-raddr"),
+    ("client member add node5 --peer-urls=http://10.0.0.5:12000", "`graftd client members add`"),
+    ("client get --rev 7 a", "-revision"),
+    ("client kv list a/", "`graftd client ls`"),
     # Consul
-    ("client kv put a b", "graftd client put a b"),
-    ("kv get a", "graftd client get a"),
-    ("client kv delete a", "graftd client del a"),
-    ("client kv get -keys", "graftd client ls"),
-    ("client kv get -keys app/", "graftd client ls app/"),
-    ("client operator raft list-peers", "graftd client members"),
-    ("client operator raft remove-peer -id=node2", "graftd client members remove node2"),
-    ("server", "graftd node --help"),
-    ("agent -dev", "graftd node --help"),
-    ("agent -node x -data-dir /tmp/x", "graftd node -id x -data-dir /tmp/x"),
-    ("client -http-addr a:1 get x", "graftd client -endpoints a:1 get x"),
+    ("client kv put a b", "`graftd client put`"),
+    ("kv get a", "`graftd client get`"),
+    ("client kv delete a", "`graftd client del`"),
+    ("client kv get -keys app/", "`graftd client ls`"),
+    ("client operator raft list-peers", "`graftd client members`"),
+    ("client operator raft remove-peer -id=node2", "`graftd client members remove`"),
+    ("server", "`graftd node`"),
+    ("agent -dev", "`graftd node`"),
+    ("client -http-addr a:1 get x", "-endpoints"),
     # redis-cli
-    ("client SET a b", "graftd client put a b"),
-    ("client -h 127.0.0.1 -p 11000 get a", "graftd client -endpoints 127.0.0.1:11000 get a"),
-    ("client -h 127.0.0.1 get a", "graftd client -endpoints 127.0.0.1 get a"),
-    ("client set a b EX 10", "graftd client put --help"),
-    ("client set a b XX GET", "graftd client put --help"),
-    ("client MGET a b", "graftd client get a b"),
-    ("client ping", "graftd client status"),
-    ("client scan 0", "graftd client ls"),
-    ("client exists a", "graftd client get a"),
+    ("client SET a b", "`graftd client put`"),
+    ("client MGET a b", "`graftd client get`"),
+    ("client subscribe a", "`graftd client watch`"),
+    ("client ping", "`graftd client status`"),
+    ("client scan 0", "`graftd client ls`"),
+    ("client exists a", "`graftd client get`"),
 ]
 
 
@@ -96,18 +78,26 @@ LACKS = [
     ("client auth enable", "docs/operations/security.md"),
     ("client --cacert x get a", "TLS"),
     ("client -endpoints https://a:1 get a", "TLS"),
-    ("agent -dev", "needs a data directory"),
+    ("node -dev", "needs a data directory"),
+    ("-id node0 /tmp/a", "flags follow the command"),
+    ("client -endpoints a:1, b:2 get k", "write the list without spaces"),
+    ("client get a -w json", "use -o to select the output format"),
+    ("client members remove -id=node2", "pass its value as an operand"),
+    ("client -h 127.0.0.1 -p 11000 get a", "use -endpoints HOST:PORT"),
+    ("client -h 127.0.0.1 get a", "use -endpoints HOST:PORT"),
     ("leave", "remains a member"),
 ]
 
 
 class WrongLines(unittest.TestCase):
-    def test_each_is_answered_with_the_line_to_type(self):
+    def test_the_error_suggests_the_command_or_flag(self):
         for typed, meant in LINES:
             run = run_graftd(*typed.split())
             self.assertEqual(run.returncode, 2, typed)
             self.assertEqual(run.stdout, b"", typed)
-            self.assertEqual(run.stderr.decode().splitlines()[-1], f"Try: {meant}", typed)
+            error, advice = run.stderr.decode().splitlines()
+            self.assertTrue(error.endswith(f"; did you mean {meant}?"), error)
+            self.assertRegex(advice, r"^Try: graftd [a-z ]*--help$")
 
     def test_what_is_not_there_is_said(self):
         for typed, sentence in LACKS:

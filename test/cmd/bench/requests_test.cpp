@@ -1,7 +1,8 @@
 #include "cmd/bench/requests.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/client/options.hpp"
-#include "cmd/subcommands.hpp"
+#include "test/cmd/command_line.hpp"
 
 #include <doctest/doctest.h>
 
@@ -15,7 +16,7 @@ namespace {
 BenchOptions bench_options(const std::vector<std::string>& typed) {
   std::vector<std::string> arguments = {"bench"};
   arguments.insert(arguments.end(), typed.begin(), typed.end());
-  return parse_client_options(arguments, [](const std::string&) { return std::nullopt; }).bench;
+  return parsed_options<ClientOptions>(declare_client, "client", arguments).bench;
 }
 
 std::vector<std::uint64_t> chosen(const char* distribution, std::uint64_t keys, int times) {
@@ -96,9 +97,9 @@ TEST_CASE("wrong flags of bench are explained, and belong to it alone") {
   CHECK_THROWS_WITH_AS(bench_options({"-api", "etcd", "-sessions"}),
                        "-sessions cannot be used with -api etcd",
                        BadUsage);
-  CHECK_THROWS_AS(parse_client_options({"get", "user", "-rate", "5"},
-                                       [](const std::string&) { return std::nullopt; }),
-                  BadUsage);
+  CHECK_THROWS_AS(
+      parsed_options<ClientOptions>(declare_client, "client", {"get", "user", "-rate", "5"}),
+      BadUsage);
 }
 
 }  // namespace

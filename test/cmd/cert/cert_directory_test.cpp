@@ -1,6 +1,8 @@
 #include "cmd/cert/cert_directory.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/subcommands.hpp"
+#include "test/cmd/command_line.hpp"
 #include "test/net/tls/folder.hpp"
 
 #include <doctest/doctest.h>
@@ -74,7 +76,8 @@ TEST_CASE("a wrong line makes nothing") {
                            "-authority=trust",
                            "-client=a/b"}) {
     CAPTURE(word);
-    CHECK_THROWS_AS(cert_main({"new", top.path, "node0", word}), BadUsage);
+    CHECK_THROWS_AS(output_of(add_cert_command, {"cert", "new", top.path, "node0", word}),
+                    BadUsage);
   }
   CHECK(fs::is_empty(top.path));
 }

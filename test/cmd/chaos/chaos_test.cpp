@@ -1,7 +1,7 @@
 #include "cmd/chaos/chaos.hpp"
 
 #include "cmd/chaos/fault_record.hpp"
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "test/cmd/chaos/fake_host.hpp"
 
 #include <boost/json.hpp>

@@ -1,6 +1,6 @@
 #include "cmd/chaos/units.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "test/cmd/chaos/contains.hpp"
 
 #include <doctest/doctest.h>

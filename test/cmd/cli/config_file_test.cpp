@@ -1,7 +1,6 @@
 #include "cmd/cli/config_file.hpp"
 
-#include "cmd/cli/arguments.hpp"
-#include "cmd/subcommands.hpp"
+#include "test/cmd/cli/fixture.hpp"
 
 #include <doctest/doctest.h>
 
@@ -15,8 +14,6 @@
 using namespace graftd;
 
 namespace {
-
-using Words = std::vector<std::string>;
 
 std::vector<Setting> read(const std::string& text) {
   std::istringstream in(text);
@@ -41,25 +38,15 @@ struct File {
   std::string path;
 };
 
-const std::vector<Flag> flags_of_a_file = {{.name = "config"},
-                                           {.name = "heartbeat"},
-                                           {.name = "host", .repeatable = true},
-                                           {.name = "chaos", .takes_value = false}};
-
-Normalised normalised(
-    const std::string& text, Words arguments = {}, const Environment& environment = [](auto&) {
-      return std::nullopt;
-    }) {
+Sample with_file(const std::string& text, Words words = {"node"}, const Variables& variables = {}) {
   const File file(text);
-  arguments.insert(arguments.begin(), "-config=" + file.path);
-  Normalised result = normalise(flags_of_a_file, arguments, environment);
-  result.flags.erase(result.flags.begin(), result.flags.begin() + 2);
-  return result;
+  words.push_back("-config=" + file.path);
+  return parse_sample(words, variables);
 }
 
 std::string refusal_of_file(const std::string& text) {
   try {
-    normalised(text);
+    with_file(text);
   } catch (const BadUsage& error) {
     return error.what();
   }
@@ -97,23 +84,30 @@ TEST_CASE("a comment may stand behind a value, and a value may hold a #") {
 
 TEST_CASE("the file gives what neither the command line nor the environment says") {
   const std::string text = "heartbeat = 1s\nhost = a.b\nhost = c.d\nchaos = on\n";
-  CHECK(normalised(text).flags ==
-        Words{"--heartbeat", "1s", "--host", "a.b", "--host", "c.d", "--chaos"});
-  CHECK(normalised(text, {"-heartbeat=2s", "-chaos=off", "-host=e.f"}).flags ==
-        Words{"--heartbeat", "2s", "--host", "e.f"});
-  const Environment variables = [](const std::string& name) -> std::optional<std::string> {
-    return name == "GRAFTD_HEARTBEAT" ? std::optional<std::string>("3s")
-           : name == "GRAFTD_CHAOS"   ? std::optional<std::string>("0")
-                                      : std::nullopt;
-  };
-  CHECK(normalised("heartbeat = 1s\nchaos = on\n", {}, variables).flags ==
-        Words{"--heartbeat", "3s"});
+  Sample sample = with_file(text);
+  CHECK(sample.heartbeat == std::chrono::seconds(1));
+  CHECK(sample.hosts == Words{"a.b", "c.d"});
+  CHECK(sample.chaos);
+  sample = with_file(text, {"node", "-heartbeat=2s", "-chaos=off", "-host=e.f"});
+  CHECK(sample.heartbeat == std::chrono::seconds(2));
+  CHECK(sample.hosts == Words{"e.f"});
+  CHECK_FALSE(sample.chaos);
+  sample = with_file(text, {"node"}, {{"GRAFTD_HEARTBEAT", "3s"}, {"GRAFTD_CHAOS", "0"}});
+  CHECK(sample.heartbeat == std::chrono::seconds(3));
+  CHECK_FALSE(sample.chaos);
+}
+
+TEST_CASE("a variable can name the file, and the file can set a flag of a subcommand") {
+  const File file("id = a\njson = true\n");
+  const Sample sample = parse_sample({"node", "check"}, {{"GRAFTD_CONFIG", file.path}});
+  CHECK(sample.id == "a");
+  CHECK(sample.json);
 }
 
 TEST_CASE("a doubled setting is a mistake even where the command line decides") {
-  CHECK_THROWS_AS(normalised("heartbeat=1s\nheartbeat=2s", {"-heartbeat=3s"}), BadUsage);
-  CHECK(normalised("heartbeat=1s\nhost=a\nhost=b", {"-heartbeat=3s"}).flags ==
-        Words{"--heartbeat", "3s", "--host", "a", "--host", "b"});
+  CHECK_THROWS_AS(with_file("heartbeat=1s\nheartbeat=2s", {"node", "-heartbeat=3s"}), BadUsage);
+  CHECK(with_file("host=a\nheartbeat=1s\nhost=b", {"node", "-heartbeat=3s"}).hosts ==
+        Words{"a", "b"});
 }
 
 TEST_CASE("what is wrong in a file is told with its line") {
@@ -130,6 +124,10 @@ TEST_CASE("what is wrong in a file is told with its line") {
                        "-config: cannot read /nowhere/x.conf: No such file or directory",
                        BadUsage);
   CHECK_THROWS_AS(read_settings("/tmp"), BadUsage);
-  CHECK(origin_in_file("-heartbeat: 1 has no unit", {{"heartbeat", "line 2 of x"}}) ==
-        " (set in line 2 of x)");
+  CHECK(usage_error({"node", "-config", "/nowhere/x.conf"}).ends_with("No such file or directory"));
+  CHECK(usage_error({"node", "-config", "/tmp"}).starts_with("-config: cannot read /tmp"));
+  CHECK(usage_error({"node", "-config="}).starts_with("-config: cannot read"));
+  CHECK(refusal_of_file("chaos =").find("neither true nor false") != std::string::npos);
+  CHECK(refusal_of_file("\nheartbeat = 1").find(" (set in line 2 of /") != std::string::npos);
+  CHECK(refusal_of_file("haddr = bad").find(" (set in line 1 of /") != std::string::npos);
 }

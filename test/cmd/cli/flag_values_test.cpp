@@ -1,6 +1,6 @@
 #include "cmd/cli/flag_values.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #include "cmd/help/completion.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/command.hpp"
 
 #include <doctest/doctest.h>
 
@@ -9,30 +9,30 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-// As the program has it, but small.
-Manual graftd() {
-  const Manual::Offer members = [](const Words& typed) {
+// Returns the candidates in a small version of graftd's command tree.
+std::vector<Candidate> sample_candidates(const Words& words) {
+  const auto members = [](const Words& typed) {
     return Words{"node0", "node1", "asked-with-" + std::to_string(typed.size())};
   };
-  const Manual list{.name = "list", .summary = "list them"};
-  const Manual remove{.name = "remove", .summary = "remove one", .offer = members};
-  const Manual manage{.name = "members", .summary = "manage", .commands = {list, remove}};
-  const Manual bench{.name = "bench", .summary = "load", .flags = {{.name = "keys", .value = "N"}}};
-  const Manual put{.name = "put", .aliases = {"set"}, .summary = "write"};
-  const Manual client{.name = "client",
-                      .summary = "ask",
-                      .flags = {{.name = "o", .value = "text|json", .what = "how"},
-                                {.name = "endpoints", .value = "..."},
-                                {.name = "local"}},
-                      .commands = {manage, bench, put}};
-  return {.name = "graftd",
-          .summary = "all",
-          .commands = {client, {.name = "help", .summary = "tell"}}};
+  std::string text;
+  bool local = false;
+  CliCommand graftd({.name = "graftd"});
+  CliCommand& client = graftd.add_command({.name = "client", .summary = "ask"});
+  client.option("o", text, "how")->type_name("text|json");
+  client.option("endpoints", text, "");
+  client.flag("local", local, "");
+  CliCommand& manage = client.add_command({.name = "members", .summary = "manage"});
+  manage.add_command({.name = "list", .summary = "list them"});
+  manage.add_command({.name = "remove", .summary = "remove one", .complete = members});
+  client.add_command({.name = "bench", .summary = "load"}).option("keys", text, "");
+  client.add_command({.name = "put", .aliases = {"set"}, .summary = "write"});
+  graftd.add_command({.name = "help", .summary = "show help"});
+  return candidates(graftd, words);
 }
 
 Words offered(const Words& words) {
   Words offers;
-  for (const Candidate& one : candidates(graftd(), words)) {
+  for (const Candidate& one : sample_candidates(words)) {
     offers.push_back(one.word);
   }
   return offers;
@@ -44,7 +44,7 @@ TEST_CASE("commands are offered where one stands, each with what it does") {
   CHECK(offered({"client", ""}) == Words{"members", "bench", "put"});
   CHECK(offered({"client", "members", ""}) == Words{"list", "remove"});
   CHECK(offered({"client", "m"}) == Words{"members"});
-  CHECK(candidate_lines(candidates(graftd(), {"client", "b"})) == "bench\tload\n");
+  CHECK(candidate_lines(sample_candidates({"client", "b"})) == "bench\tload\n");
   CHECK(offered({"client", "put", "key", ""}).empty());
   CHECK(offered({"server", ""}).empty());
 }

@@ -1,24 +1,25 @@
 #include "cmd/help/man_page.hpp"
 
+#include "cmd/cli/command.hpp"
+
 #include <doctest/doctest.h>
 
 namespace graftd {
 namespace {
 
 TEST_CASE("a page has the sections that readers expect, and no request by accident") {
-  const Manual put{.name = "put",
-                   .aliases = {"set"},
-                   .operands = "KEY",
-                   .summary = "write a key",
-                   .text = ".5 is a value, and so is `a\\b`.",
-                   .examples = "graftd client put 'a'\n'b'"};
-  const Manual client{.name = "client",
-                      .summary = "ask",
-                      .flags = {{.name = "o", .value = "text|json", .what = "how"}},
-                      .notes = {{"Exit codes", "0 done"}},
-                      .commands = {put}};
-  const Manual graftd{.name = "graftd", .summary = "all", .commands = {client}};
-  const std::string page = man_page(graftd, graftd.commands.front(), "2026-01-31");
+  const CommandSpec put{.name = "put",
+                        .aliases = {"set"},
+                        .operands = "KEY",
+                        .summary = "write a key",
+                        .text = ".5 is a value, and so is `a\\b`.",
+                        .examples = "graftd client put 'a'\n'b'"};
+  CliCommand graftd({.name = "graftd"});
+  CliCommand& client = graftd.add_command(
+      {.name = "client", .summary = "ask", .notes = {{"Exit codes", "0 done"}}, .commands = {put}});
+  std::string format;
+  client.option("o", format, "how")->type_name("text|json");
+  const std::string page = man_page(graftd, client, "2026-01-31");
   for (const char* text : {".TH \"GRAFTD-CLIENT\" 1 \"2026-01-31\"",
                            ".SH NAME\ngraftd\\-client \\- ask\n",
                            ".SH SYNOPSIS\n\\fBgraftd client [flags]\\fR\n",

@@ -1,11 +1,10 @@
 #include "cmd/node/options.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "test/cmd/command_line.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <map>
 #include <thread>
 
 namespace graftd {
@@ -13,17 +12,13 @@ namespace {
 
 using namespace std::chrono_literals;
 using Words = std::vector<std::string>;
-using Variables = std::map<std::string, std::string>;
 
-Environment environment_of(Variables variables) {
-  return [variables = std::move(variables)](const std::string& name) {
-    const auto found = variables.find(name);
-    return found == variables.end() ? std::nullopt : std::optional<std::string>(found->second);
-  };
+void declare_without_check(CliCommand& graftd, OptionsHandler<NodeOptions> run) {
+  declare_node(graftd, std::move(run), {});
 }
 
 NodeOptions read(const Words& arguments, const Variables& variables = {}) {
-  return parse_node_options(arguments, environment_of(variables));
+  return parsed_options<NodeOptions>(declare_without_check, "node", arguments, variables);
 }
 
 std::string refusal(const Words& arguments, const Variables& variables = {}) {
@@ -221,7 +216,8 @@ TEST_CASE("a wrong command line gets one sentence that says what to do") {
 }
 
 TEST_CASE("help names every flag and shows an example") {
-  CHECK(read({"-help"}).help);
+  const std::string help =
+      output_of([](CliCommand& graftd) { declare_node(graftd, {}, {}); }, {"node", "-help"});
   for (const char* text : {"-id",
                            "-haddr",
                            "-raddr",
@@ -233,7 +229,7 @@ TEST_CASE("help names every flag and shows an example") {
                            "(default 67108864, 64 MiB)",
                            "(default 8192)",
                            "graftd node -id node1 -insecure -join node0:11000 ~/node1"}) {
-    CHECK(help_text(node_manual()).find(text) != std::string::npos);
+    CHECK(help.find(text) != std::string::npos);
   }
 }
 

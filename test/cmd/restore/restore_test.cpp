@@ -1,11 +1,14 @@
 #include "cmd/subcommands.hpp"
+#include "test/cmd/command_line.hpp"
 
 #include <doctest/doctest.h>
 
 using namespace graftd;
 
 TEST_CASE("restore refuses what it cannot carry out before it touches a directory") {
-  CHECK_THROWS_AS(restore_main({}), BadUsage);
-  CHECK_THROWS_AS(restore_main({"-id", "node0"}), BadUsage);
-  CHECK_THROWS_AS(restore_main({"-strange", "store.backup", "/nowhere"}), BadUsage);
+  CHECK_THROWS_AS(output_of(add_restore_command, {"restore"}), BadUsage);
+  CHECK_THROWS_AS(output_of(add_restore_command, {"restore", "-id", "node0"}), BadUsage);
+  CHECK_THROWS_AS(
+      output_of(add_restore_command, {"restore", "-strange", "store.backup", "/nowhere"}),
+      BadUsage);
 }

@@ -1,7 +1,9 @@
 #include "cmd/vizor/check_compare.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/vizor.hpp"
+#include "test/cmd/command_line.hpp"
 #include "test/store/scratch.hpp"
 
 #include <doctest/doctest.h>
@@ -35,12 +37,12 @@ struct Outcome {
 
 Outcome compared(const std::vector<std::string>& arguments) {
   std::ostringstream out;
-  const int exit_code = compare_recorded(arguments, out);
+  const int exit_code = run_words(add_vizor_command, {"vizor", "compare"}, arguments, out);
   return {exit_code, out.str()};
 }
 
 VizorCommand parsed_with_record(const std::vector<std::string>& arguments) {
-  return parse_vizor_options(arguments, [](const std::string&) { return std::nullopt; });
+  return parsed_options<VizorCommand>(declare_vizor, "vizor", arguments);
 }
 
 }  // namespace

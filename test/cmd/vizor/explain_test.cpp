@@ -1,6 +1,8 @@
 #include "cmd/vizor/explain.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/subcommands.hpp"
+#include "test/cmd/command_line.hpp"
 #include "test/store/scratch.hpp"
 
 #include <doctest/doctest.h>
@@ -38,7 +40,7 @@ std::string log_of(const Scratch& scratch, bool changes) {
 
 std::string explained(const std::vector<std::string>& arguments) {
   std::ostringstream out;
-  CHECK(explain_logs(arguments, out) == 0);
+  CHECK(run_words(add_vizor_command, {"vizor", "explain"}, arguments, out) == 0);
   return out.str();
 }
 
@@ -71,15 +73,18 @@ TEST_CASE("explain says what is wrong with a file") {
   const Scratch scratch;
   std::ofstream(scratch / "noise") << "hello\n";
   std::ostringstream out;
-  CHECK_THROWS_AS(explain_logs({}, out), BadUsage);
-  CHECK_THROWS_AS(explain_logs({"-o", "xml", log_of(scratch, true)}, out), BadUsage);
-  CHECK_THROWS_WITH_AS(explain_logs({scratch / ""}, out),
+  CHECK_THROWS_AS(run_words(add_vizor_command, {"vizor", "explain"}, {}, out), BadUsage);
+  CHECK_THROWS_AS(
+      run_words(add_vizor_command, {"vizor", "explain"}, {"-o", "xml", log_of(scratch, true)}, out),
+      BadUsage);
+  CHECK_THROWS_WITH_AS(run_words(add_vizor_command, {"vizor", "explain"}, {scratch / ""}, out),
                        doctest::Contains("is a directory; pass the log files in it"),
                        std::runtime_error);
-  CHECK_THROWS_WITH_AS(explain_logs({scratch / "missing"}, out),
-                       doctest::Contains("cannot read"),
-                       std::runtime_error);
-  CHECK_THROWS_WITH_AS(explain_logs({scratch / "noise"}, out),
+  CHECK_THROWS_WITH_AS(
+      run_words(add_vizor_command, {"vizor", "explain"}, {scratch / "missing"}, out),
+      doctest::Contains("cannot read"),
+      std::runtime_error);
+  CHECK_THROWS_WITH_AS(run_words(add_vizor_command, {"vizor", "explain"}, {scratch / "noise"}, out),
                        doctest::Contains("no recognized log lines in"),
                        std::runtime_error);
 }
@@ -87,7 +92,10 @@ TEST_CASE("explain says what is wrong with a file") {
 TEST_CASE("explain tells what it can when one of the files is missing") {
   const Scratch scratch;
   std::ostringstream out;
-  CHECK(explain_logs({scratch / "missing", log_of(scratch, true)}, out) == 1);
+  CHECK(run_words(add_vizor_command,
+                  {"vizor", "explain"},
+                  {scratch / "missing", log_of(scratch, true)},
+                  out) == 1);
   CHECK(has(out.str(), "node0 took over"));
 }
 

@@ -1,7 +1,8 @@
 #include "cmd/vizor/tail_targets.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/vizor/vizor.hpp"
+#include "test/cmd/command_line.hpp"
 
 #include <doctest/doctest.h>
 
@@ -48,7 +49,7 @@ TEST_CASE("two files that would be one node are refused, and how to name them is
 
 TEST_CASE("-tail is given to serve, as often as there are files") {
   const auto parsed = [](const std::vector<std::string>& arguments) {
-    return parse_vizor_options(arguments, [](const std::string&) { return std::nullopt; });
+    return parsed_options<VizorCommand>(declare_vizor, "vizor", arguments);
   };
   CHECK(parsed({"serve", "-tail", "a.log", "-tail=b.log"}).options.tails.size() == 2);
   CHECK(parsed({"-tail", "-"}).options.tails.at(0).path == "-");

@@ -1,8 +1,10 @@
 #include "cmd/vizor/token.hpp"
 
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/vizor.hpp"
 #include "net/password_hash.hpp"
+#include "test/cmd/command_line.hpp"
 #include "viz/server/tokens.hpp"
 
 #include <doctest/doctest.h>
@@ -16,7 +18,7 @@ namespace {
 
 TEST_CASE("with certificates vizor is closed, whatever else is said") {
   const auto read = [](const std::vector<std::string>& words) {
-    return parse_vizor_options(words, [](const std::string&) { return std::nullopt; }).options;
+    return parsed_options<VizorCommand>(declare_vizor, "vizor", words).options;
   };
   CHECK(read({}).token_file.empty());
   CHECK(read({"-certs", "c"}).token_file == "c/vizor-tokens");
@@ -30,7 +32,7 @@ TEST_CASE("a token is made, replaced and revoked, and the rest of its file stays
   const std::string path = std::filesystem::temp_directory_path() / ("graftd-" + random_secret());
   const auto hash_of_new = [&](const std::string& name, const std::string& right) {
     std::ostringstream out;
-    change_token({path, name, right}, out);
+    run_words(add_vizor_command, {"vizor", "token"}, {path, name, right}, out);
     return sha256(out.str().substr(0, 32));
   };
   std::ofstream(path) << "something else\n";

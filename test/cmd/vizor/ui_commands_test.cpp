@@ -1,7 +1,8 @@
 #include "cmd/vizor/ui_commands.hpp"
 
-#include "cmd/subcommands.hpp"
+#include "cmd/cli/bad_usage.hpp"
 #include "cmd/vizor/vizor.hpp"
+#include "test/cmd/command_line.hpp"
 
 #include <doctest/doctest.h>
 
@@ -14,7 +15,7 @@ using namespace graftd;
 namespace {
 
 VizorCommand parsed(const std::vector<std::string>& arguments) {
-  return parse_vizor_options(arguments, [](const std::string&) { return std::nullopt; });
+  return parsed_options<VizorCommand>(declare_vizor, "vizor", arguments);
 }
 
 std::string refusal(const std::vector<std::string>& arguments) {

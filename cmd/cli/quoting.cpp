@@ -1,4 +1,4 @@
-#include "cmd/quoting.hpp"
+#include "cmd/cli/quoting.hpp"
 
 namespace graftd {
 

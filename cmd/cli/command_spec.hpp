@@ -1,0 +1,78 @@
+#pragma once
+
+#include "cmd/cli/environment.hpp"
+#include "cmd/cli/streams.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+// The types with which modules declare their commands. This header does not include CLI11, which is
+// slow to compile; only source files include cmd/cli/command.hpp.
+namespace graftd {
+
+class CliCommand;
+
+// A titled paragraph of the help, which is a section of its own in the man page.
+struct HelpNote {
+  std::string title;
+  std::string text;
+};
+
+// The constructor argument of a CliCommand: everything about a command except its flags and action.
+struct CommandSpec {
+  std::string name;
+  std::vector<std::string> aliases{};
+  std::vector<std::string> hidden_aliases{};  // Accepted, but not shown in the help.
+  std::string operands{};                     // For the usage line: "KEY VALUE".
+  std::string summary{};                      // A phrase. Without one, the command is not listed.
+  std::string text{};                         // Sentences; each line is a paragraph.
+  std::vector<HelpNote> notes{};              // Also shown in the help of subcommands.
+  bool standalone = false;                    // Does not inherit the parent's flags and notes.
+  std::string examples{};                     // One command per line.
+  std::vector<CommandSpec> commands{};        // Subcommands without flags or an action.
+
+  // Returns the operands that shell completion offers. `typed` has the words after the program.
+  std::function<std::vector<std::string>(const std::vector<std::string>& typed)> complete{};
+
+  // The prefix of the flags' environment variables. An empty prefix disables them, and nullopt
+  // inherits the parent's.
+  std::optional<std::string> variable_prefix{};
+  // Flags that fall back to GRAFTD_<FLAG> if the variable with the command's prefix is not set.
+  std::vector<std::string> shared_flags{};
+
+  // The command takes operands although it has subcommands, so a subcommand must be the first word.
+  bool has_own_operands = false;
+  // Prints the help if there are no arguments.
+  bool defaults_to_help = false;
+  // Subcommands accept this command's flags, but their help does not list them.
+  bool unlisted_in_subcommands = false;
+  // The operands are user data. -h after an operand is an error, because `del "$key"` must not exit
+  // with 0 and do nothing if the key is "-h".
+  bool operands_are_data = false;
+  // The operands are KEY VALUE pairs. If a value is due, the last argument is that value even if it
+  // looks like a flag, so that `put KEY "$value"` is safe. Only -flag=value remains a flag.
+  bool operands_are_pairs = false;
+};
+
+// What the action of a command receives. The flags are already stored in their variables.
+struct Invocation {
+  const CliCommand& command;  // The innermost command on the command line.
+  const std::vector<std::string>& operands;
+  const Environment& environment;
+  const Streams& streams;
+};
+
+// Runs a command with its validated options and returns the exit code.
+template <class Options>
+using OptionsHandler = std::function<int(const Options&, const Invocation&)>;
+
+// Runs `arguments` (the words after "graftd") on a command tree that has only what `declare` adds
+// to its root, and returns the exit code. Throws BadUsage, and whatever the command throws.
+int run_command(const std::function<void(CliCommand& graftd)>& declare,
+                const std::vector<std::string>& arguments,
+                const Environment& environment,
+                const Streams& streams);
+
+}  // namespace graftd

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace graftd {
+
+class CliCommand;
+
+// Returns what --help prints for the command.
+std::string help_text(const CliCommand& command);
+
+// Returns "graftd client put [flags] KEY VALUE".
+std::string usage_line(const CliCommand& command);
+
+// Breaks lines between words so that, where possible, none is longer than `width`. All lines except
+// the first begin with `indent` spaces.
+std::string wrapped(std::string_view text, std::size_t indent, std::size_t width);
+
+}  // namespace graftd
