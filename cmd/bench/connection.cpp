@@ -11,7 +11,7 @@
 namespace graftd {
 namespace {
 
-namespace http = boost::beast::http;
+namespace beast_http = boost::beast::http;
 using boost::asio::ip::tcp;
 using boost::system::error_code;
 
@@ -96,7 +96,7 @@ void BenchConnection::write() {
 void BenchConnection::read() {
   parser_.emplace();
   parser_->body_limit(answer_bytes_max);
-  http::async_read(socket_, buffer_, *parser_, [this](const error_code& ec, std::size_t) {
+  beast_http::async_read(socket_, buffer_, *parser_, [this](const error_code& ec, std::size_t) {
     if (ec) {
       return fail(ec, "broken");
     }
